@@ -82,8 +82,9 @@ func (t *Table) Pick() int { return t.indexForRandom(rand.Uint64()) }
 // one of its two positions.
 func (t *Table) indexForRandom(random uint64) int {
 	i, rest := bits.Mul64(random, uint64(len(t.cells)))
-	if c := t.cells[i]; uint32(rest>>32) >= c.ownProbability {
-		return int(c.alias)
+	c := t.cells[i]
+	if uint32(rest>>32) >= c.ownProbability { // this form needs no jump, which the processor could not predict
+		i = uint64(c.alias)
 	}
 	return int(i)
 }

@@ -4,7 +4,7 @@ import "github.com/bluegreen-go/bluegreen/sdk"
 
 // cachedPick is a cached result for requests that carry a decision for the view's channel.
 // [sdk.Rules.Decide] is a pure function and uses nothing else of such a request, so the next one
-// has the same result.
+// has the same result. It ignores the lane of a caller, and the service of one without a colour.
 type cachedPick[T comparable] struct {
 	rules    *sdk.Rules
 	caller   sdk.Caller
@@ -13,17 +13,8 @@ type cachedPick[T comparable] struct {
 	result   Picked[T]
 }
 
-// lookUpPick returns the cached result for the decisions of a request, or nil if there is none.
-func (v *View[T]) lookUpPick(rules *sdk.Rules, caller *sdk.Caller, carried []sdk.Decision) *cachedPick[T] {
-	for i := range carried {
-		d := &carried[i]
-		a := v.cachedPicks[d.Color%3].Load()
-		if a != nil && a.rules == rules && a.revision == d.Revision && a.channel == d.Channel && a.caller == *caller && !d.Refused {
-			return a
-		}
-	}
-	return nil
-}
+// cacheSlots is the number of colours, rounded up to a power of two for a cheap remainder.
+const cacheSlots = 4
 
 // cachePick caches a result, one for each colour that requests carry. Under the same rules, a result
 // for an older decision or another caller does not replace a cached one. Otherwise, alternating
@@ -33,7 +24,7 @@ func (v *View[T]) cachePick(rules *sdk.Rules, caller sdk.Caller, carried []sdk.D
 	if !found || d.Refused {
 		return
 	}
-	last := &v.cachedPicks[d.Color%3]
+	last := &v.cachedPicks[d.Color%cacheSlots]
 	if a := last.Load(); a == nil || a.rules != rules || a.revision < d.Revision {
 		last.Store(&cachedPick[T]{rules, caller, d.Channel, d.Revision, p})
 	}

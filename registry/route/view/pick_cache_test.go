@@ -31,18 +31,39 @@ func TestCachedPicksEqualUncachedPicks(t *testing.T) {
 				Reason: rapid.SampledFrom([]sdk.Reason{sdk.Carried, sdk.ByShare}).Draw(t, name),
 			}
 		}
-		for range 20 {
-			caller := sdk.Caller{Service: rapid.SampledFrom([]string{"gateway", "order"}).Draw(t, "caller"), Color: color.Draw(t, "own"), Converged: rapid.Bool().Draw(t, "converged")}
-			request, keep := sdk.Request{Seed: sdk.Seed(rapid.Uint32().Draw(t, "seed"))}, sdk.Decision{}
-			if rapid.Bool().Draw(t, "carries") {
-				request.Carried = []sdk.Decision{decision("carried")}
+		type question struct {
+			rules   *sdk.Rules
+			caller  sdk.Caller
+			request sdk.Request
+			keep    sdk.Decision
+		}
+		draws := []func(*question){
+			func(q *question) { q.rules = rapid.SampledFrom(all).Draw(t, "rules") },
+			func(q *question) {
+				q.caller.Service = rapid.SampledFrom([]string{"gateway", "order"}).Draw(t, "caller")
+			},
+			func(q *question) { q.caller.Color = color.Draw(t, "own") },
+			func(q *question) { q.caller.Lane = rapid.SampledFrom([]string{"", "test"}).Draw(t, "lane") },
+			func(q *question) { q.caller.Converged = rapid.Bool().Draw(t, "converged") },
+			func(q *question) { q.request.Seed = sdk.Seed(rapid.Uint32().Draw(t, "seed")) },
+			func(q *question) {
+				q.request.Carried = []sdk.Decision{decision("carried")}[:rapid.IntRange(0, 1).Draw(t, "carries")]
+			},
+			func(q *question) { q.keep = rapid.SampledFrom([]sdk.Decision{{}, decision("keep")}).Draw(t, "again") },
+		}
+		for range 50 {
+			var first question
+			for _, draw := range draws {
+				draw(&first)
 			}
-			if rapid.Bool().Draw(t, "again") {
-				keep = decision("keep")
-			}
-			r := rapid.SampledFrom(all).Draw(t, "rules")
-			if got, want := v.Pick(r, caller, request, keep), New(instances, classify).Pick(r, caller, request, keep); !reflect.DeepEqual(got, want) {
-				t.Fatalf("asked before: %+v, new: %+v", got, want)
+			for _, draw := range draws { // a question that differs in more than one part would rarely meet the cache
+				q := first
+				draw(&q)
+				v.Pick(first.rules, first.caller, first.request, first.keep)
+				got := v.Pick(q.rules, q.caller, q.request, q.keep)
+				if want := New(instances, classify).Pick(q.rules, q.caller, q.request, q.keep); !reflect.DeepEqual(got, want) {
+					t.Fatalf("asked before: %+v, new: %+v", got, want)
+				}
 			}
 		}
 	})

@@ -35,7 +35,7 @@ type View[T comparable] struct {
 	combinedServicesCache atomic.Pointer[channelServices[T]] // of the last requested channel, if it contains several of the services
 	hasMixedVersions      bool                               // a colour of a service has several versions
 	expectedVersionsCache atomic.Pointer[expectedVersions[T]]
-	cachedPicks           [3]atomic.Pointer[cachedPick[T]]
+	cachedPicks           [cacheSlots]atomic.Pointer[cachedPick[T]]
 }
 
 // service contains the instances as one service sees them, or several services of one channel
@@ -158,24 +158,35 @@ type Picked[T comparable] struct {
 // the same call (zero: none). Pick keeps this decision if possible, so that a retry stays on its
 // colour. For a request in a lane, the instances of the lane come first, whatever colour the
 // request has.
-func (v *View[T]) Pick(rules *sdk.Rules, caller sdk.Caller, req sdk.Request, keep sdk.Decision) (p Picked[T]) {
-	var isLaneEmpty bool
+func (v *View[T]) Pick(rules *sdk.Rules, caller sdk.Caller, req sdk.Request, keep sdk.Decision) Picked[T] {
 	if req.Lane != "" {
-		instances, lane, empty := v.instancesForLane(rules, req.Lane)
-		if lane != "" {
-			return Picked[T]{Instances: instances, Lane: lane, LaneEmpty: empty}
-		}
-		isLaneEmpty = empty
+		return v.pickInLane(rules, caller, req, keep)
 	}
-	// Copies of the arguments and the result cost more than the lookup, so it needs no further call.
-	if a := v.lookUpPick(rules, &caller, req.Carried); a != nil && (keep.Color == sdk.Neutral || keep.Color == a.result.Decision.Color) {
-		p = a.result
-	} else {
+	// Copies of the arguments and the result cost more than the lookup, so it has no function of its own.
+	for i := range req.Carried {
+		d := &req.Carried[i]
+		a := v.cachedPicks[d.Color%cacheSlots].Load()
+		if a == nil || a.rules != rules || a.revision != d.Revision || d.Refused {
+			continue
+		}
+		if a.caller.Color != caller.Color || a.caller.Converged != caller.Converged || keep.Color != sdk.Neutral && keep.Color != a.result.Decision.Color {
+			continue
+		}
+		if a.channel == d.Channel && (caller.Color == sdk.Neutral || a.caller.Service == caller.Service) {
+			return a.result
+		}
+	}
+	return v.pick(rules, caller, req, keep)
+}
+
+// pickInLane selects among the instances of the request's lane, or of the baseline if no lane has any.
+func (v *View[T]) pickInLane(rules *sdk.Rules, caller sdk.Caller, req sdk.Request, keep sdk.Decision) Picked[T] {
+	instances, lane, isEmpty := v.instancesForLane(rules, req.Lane)
+	p := Picked[T]{Instances: instances, Lane: lane}
+	if lane == "" {
 		p = v.pick(rules, caller, req, keep)
 	}
-	if isLaneEmpty {
-		p.LaneEmpty = true
-	}
+	p.LaneEmpty = isEmpty
 	return p
 }
 
