@@ -60,12 +60,16 @@ func (m Meter) BySide(arms ...Arm) *Side {
 			if least, known := s.Allocs[name]; !known || u.allocs < least {
 				s.Allocs[name] = u.allocs
 			}
+			// One garbage collection can spoil the first estimate, and short slices make an arm look slow.
+			if usual := s.Median(name); usual > 0 {
+				times[i] = max(1, int(float64(m.Slice)/usual))
+			}
 		}
 	}
 	return s
 }
 
-// executionsPerSlice returns how often an arm can be executed in a slice.
+// executionsPerSlice estimates how often an arm can be executed in a slice.
 func (m Meter) executionsPerSlice(a Arm) int {
 	a.Do(2) // exclude the cost of the first use
 	for n := 1; ; n *= 2 {
