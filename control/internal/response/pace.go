@@ -88,7 +88,11 @@ func EndsBalance(step plan.Step) bool {
 	return PhaseOf(step) == SecondColor && step.Share.Blue == step.Share.Green
 }
 
-// Skips reports whether a step of the ramp "doubling" would give the new code fewer requests than its start rate.
+// minStartPart is the part of the start rate with which the ramp "doubling" may begin. The traffic is only an
+// estimate, and the next step would let bad code do twice the harm.
+const minStartPart = 0.9
+
+// Skips reports whether a step of the ramp "doubling" would give the new code too few requests for its start rate.
 // The last step stays, so that the colours are compared.
 func (p Pace) Skips(step plan.Step) bool {
 	r := p.Plan.Ramp
@@ -96,7 +100,7 @@ func (p Pace) Skips(step plan.Step) bool {
 		return false
 	}
 	part := ramp.PartOf(step.Share, p.Plan.First)
-	return p.Traffic > 0 && part*p.Traffic < r.StartRate && part < r.Steps[len(r.Steps)-1].Part()
+	return p.Traffic > 0 && part*p.Traffic < minStartPart*r.StartRate && part < r.Steps[len(r.Steps)-1].Part()
 }
 
 // FirstStep returns the first share of the ramp that is not skipped.
@@ -144,7 +148,8 @@ func (p Pace) rampStart(firstStep Share) []Share {
 		return shares
 	}
 	// Steps were skipped. A smaller share is needed only if the traffic has grown since.
-	return slices.DeleteFunc(shares, func(s Share) bool { return !ramp.IsWellBelow(first, s, firstStep) })
+	lastSkipped := ramp.PartOf(firstStep, first) / 2
+	return slices.DeleteFunc(shares, func(s Share) bool { return lastSkipped < minStartPart*ramp.PartOf(s, first) })
 }
 
 // secondStart returns shares that grow tenfold up to a quarter. The code is known, so only the hosts are tried.
