@@ -184,7 +184,8 @@ func (v *View[T]) pickInLane(rules *sdk.Rules, caller sdk.Caller, req sdk.Reques
 	instances, lane, isEmpty := v.instancesForLane(rules, req.Lane)
 	p := Picked[T]{Instances: instances, Lane: lane}
 	if lane == "" {
-		p = v.pick(rules, caller, req, keep)
+		req.Lane = ""
+		p = v.Pick(rules, caller, req, keep)
 	}
 	p.LaneEmpty = isEmpty
 	return p
