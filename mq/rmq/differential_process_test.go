@@ -234,7 +234,10 @@ func TestRunWithMissingTopic(t *testing.T) {
 	if _, err := d.Run(history); err == nil || !strings.Contains(err.Error(), "typo") {
 		t.Fatalf("got %v, want an error that names the topic", err)
 	}
-	r.server.RefuseRequests(rocketmq.Route, 2, rocketmq.SystemBusy)
+	var lookups atomic.Int32 // of this topic only: the producer refreshes its own routes in the background
+	r.server.Control(rocketmq.Route, func(req rocketmq.Request) rocketmq.Verdict {
+		return rocketmq.Verdict{Refuse: req.Fields["topic"] == "typo" && lookups.Add(1) <= 2, Code: rocketmq.SystemBusy}
+	})
 	_, err = d.Run(history)
 	must(t, err)
 	r.awaitRecords(1)
