@@ -14,7 +14,9 @@ import (
 	promv1 "github.com/prometheus/client_golang/api/prometheus/v1"
 	"github.com/prometheus/common/model"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/outbound"
 	"github.com/bluegreen-go/bluegreen/control/plan"
+	"github.com/bluegreen-go/bluegreen/internal/secret"
 	"github.com/bluegreen-go/bluegreen/internal/shell"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -56,13 +58,23 @@ type Evaluator struct {
 
 // Check evaluates a gate and returns its answer. It returns early when ctx ends.
 func (k *Evaluator) Check(ctx context.Context, g *plan.Gate, s Subject) Answer {
+	header, err := readHeaders(g)
+	if err != nil {
+		return checkErrorAnswer(err)
+	}
+	answer := k.checkCondition(ctx, outbound.Client{HTTP: k.Client, Header: header}, g, s)
+	answer.Text = secret.Hide(answer.Text)
+	return answer
+}
+
+func (k *Evaluator) checkCondition(ctx context.Context, sender outbound.Client, g *plan.Gate, s Subject) Answer {
 	switch c := g.Condition().(type) {
 	case plan.Command:
 		return s.runCommand(ctx, string(c))
 	case plan.URL:
-		return k.checkURL(ctx, string(c))
+		return checkURL(ctx, sender, string(c))
 	case *plan.Query:
-		return k.checkQuery(ctx, c, s)
+		return checkQuery(ctx, sender, c, s)
 	case *plan.ErrorLogs:
 		return k.evaluateReports(ctx, s.Channel, func(reports []sdk.Report) Answer { return Logs(c, s.Channel, s.Color, reports) })
 	case *plan.Headroom:
@@ -72,9 +84,9 @@ func (k *Evaluator) Check(ctx context.Context, g *plan.Gate, s Subject) Answer {
 	case *plan.Health:
 		return k.checkHealth(ctx, c, s)
 	case *plan.WarmUp:
-		return k.checkWarmUp(ctx, c, s)
+		return k.checkWarmUp(ctx, sender, c, s)
 	case *plan.Score:
-		return k.checkScore(ctx, c, s)
+		return k.checkScore(ctx, sender, c, s)
 	}
 	return failingAnswer("gate %s has no condition to check", g.Name)
 }
@@ -94,10 +106,10 @@ func (k *Evaluator) checkSplit(ctx context.Context, split *plan.Split, s Subject
 	return k.evaluateReports(ctx, s.Channel, func(reports []sdk.Report) Answer { return Split(split, ch, reports) })
 }
 
-func (k *Evaluator) checkScore(ctx context.Context, score *plan.Score, s Subject) Answer {
+func (k *Evaluator) checkScore(ctx context.Context, sender outbound.Client, score *plan.Score, s Subject) Answer {
 	answers := make([]Answer, len(score.Of))
 	for i := range score.Of {
-		if answers[i] = k.Check(ctx, score.Of[i].Gate(), s); answers[i].IsIncomplete {
+		if answers[i] = k.checkCondition(ctx, sender, score.Of[i].Gate(), s); answers[i].IsIncomplete {
 			return answers[i]
 		}
 	}
@@ -131,7 +143,7 @@ func (s Subject) runCommand(ctx context.Context, command string) Answer {
 }
 
 // checkWarmUp checks all conditions that are set.
-func (k *Evaluator) checkWarmUp(ctx context.Context, w *plan.WarmUp, s Subject) Answer {
+func (k *Evaluator) checkWarmUp(ctx context.Context, sender outbound.Client, w *plan.WarmUp, s Subject) Answer {
 	return k.evaluateReports(ctx, s.Channel, func(reports []sdk.Report) Answer {
 		if w.Uptime > 0 {
 			if a := Uptime(w.Uptime, time.Now(), s.Services, s.Color, reports); a.Verdict != Passes {
@@ -139,7 +151,7 @@ func (k *Evaluator) checkWarmUp(ctx context.Context, w *plan.WarmUp, s Subject) 
 			}
 		}
 		for _, url := range warmUpURLs(w, s, reports) {
-			if a := k.checkURL(ctx, url); a.Verdict != Passes {
+			if a := checkURL(ctx, sender, url); a.Verdict != Passes {
 				return noDataAnswer("%s", a.Text) // not warm yet
 			}
 		}
@@ -173,8 +185,8 @@ func warmUpURLs(w *plan.WarmUp, s Subject, reports []sdk.Report) (urls []string)
 }
 
 // checkQuery evaluates a Prometheus query against its limits.
-func (k *Evaluator) checkQuery(ctx context.Context, q *plan.Query, s Subject) Answer {
-	client, err := k.newPrometheusClient(q.Address)
+func checkQuery(ctx context.Context, sender outbound.Client, q *plan.Query, s Subject) Answer {
+	client, err := newPrometheusClient(sender, q.Address)
 	if err != nil {
 		return failingAnswer("%v", err)
 	}

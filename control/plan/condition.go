@@ -119,6 +119,7 @@ func (URL) checkSchedule(g *Gate, s *Step, isFirst bool) gateSchedule {
 
 func (g *Gate) validate(v *validationErrors, field string) {
 	validateOneOf(v, field, g.conditionFields())
+	g.validateHeaders(v, field)
 	for j, phase := range g.In {
 		v.require(slices.Contains(phasesWithGates, phase), fmt.Sprintf("%s.in[%d]", field, j), "%q (want one of %v)", phase, phasesWithGates)
 	}

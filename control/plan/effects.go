@@ -20,7 +20,7 @@ type Effect struct {
 func (p *Plan) Effects() []Effect {
 	all := oneOfSideEffects("deploy", p.Deploy.methodFields())
 	for i := range p.Gates {
-		all = append(all, oneOfSideEffects(fmt.Sprintf("gates[%d]", i), p.Gates[i].conditionFields())...)
+		all = append(all, p.Gates[i].sideEffects(fmt.Sprintf("gates[%d]", i))...)
 	}
 	for i := range p.Notify {
 		all = append(all, p.Notify[i].sideEffects(fmt.Sprintf("notify[%d]", i))...)

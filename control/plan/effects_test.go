@@ -13,7 +13,7 @@ release: r1
 first: blue
 deploy: {command: ./deploy.sh}
 gates:
-  - {name: a, url: "http://a"}
+  - {name: a, url: "http://a", headersFromEnv: {Authorization: AUTH}}
   - {name: b, prometheus: {address: "http://b", query: up, max: 1}}
   - {name: c, warmUp: {uptime: 1s, url: "http://{{host}}", command: ./warm.sh}}
   - {name: d, score: {floor: 0.5, of: [{name: e, errorLogs: {max: 1}}, {name: f, command: ./f.sh}]}}
@@ -27,6 +27,7 @@ notify:
 	want := []Effect{
 		{Field: "deploy.command", Command: "./deploy.sh"},
 		{Field: "gates[0].url", URL: "http://a"},
+		{Field: "gates[0].headersFromEnv.Authorization", Variable: "AUTH"},
 		{Field: "gates[1].prometheus.address", URL: "http://b"},
 		{Field: "gates[2].warmUp.url", URL: "http://{{host}}"},
 		{Field: "gates[2].warmUp.command", Command: "./warm.sh"},

@@ -43,6 +43,10 @@ type Gate struct {
 	WarmUp     *WarmUp    `yaml:"warmUp,omitempty" json:"warmUp,omitempty"`
 	Score      *Score     `yaml:"score,omitempty" json:"score,omitempty"`
 
+	// HeadersFromEnv maps a header of all HTTP requests of the gate to the environment variable that
+	// contains its value. The plan is stored, so credentials belong here and not into a URL.
+	HeadersFromEnv map[string]string `yaml:"headersFromEnv,omitempty" json:"headersFromEnv,omitempty"`
+
 	// In lists the phases in which the gate is checked. The gate is checked after each step of
 	// these phases that changes the split, during the step's hold time, and must pass before the
 	// next step. The defaults are:

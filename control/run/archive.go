@@ -107,6 +107,7 @@ func parseArchiveList(channel, text string) (archiveList, error) {
 	if err := yaml.Unmarshal([]byte(text), &l); err != nil {
 		return l, fmt.Errorf("document %s: %w", archivePrefix+channel, err)
 	}
+	l.hideStoredSecrets()
 	return l, nil
 }
 

@@ -11,6 +11,8 @@ import (
 	"os/exec"
 	"strings"
 	"time"
+
+	"github.com/bluegreen-go/bluegreen/internal/secret"
 )
 
 // minWaitDelay is the time to wait for a command after it was killed, or after it has ended while a child
@@ -36,7 +38,7 @@ type Command struct {
 // continue to run; their further output is discarded.
 func (c Command) Run(ctx context.Context) error {
 	if err := c.run(ctx); err != nil {
-		return fmt.Errorf("%.*q: %w", maxQuotedRunes, c.Line, err)
+		return fmt.Errorf("%.*q: %w", maxQuotedRunes, c.hideSecrets(c.Line), err)
 	}
 	return nil
 }
@@ -82,26 +84,29 @@ func (c Command) run(ctx context.Context) error {
 // maxTailBytes is the number of bytes of a command's output that an error quotes.
 const maxTailBytes = 400
 
+// maxSearchedBytes is how much of the output is searched for secrets, which may begin before the quoted part.
+const maxSearchedBytes = 32 << 10
+
 // Output runs the command and returns the end of both outputs, which usually contains the reason
-// for a failure.
+// for a failure. The result has no secrets, escape codes, invalid runes or surrounding space.
 func (c Command) Output(ctx context.Context) (string, error) {
-	var b TailBuffer
+	var b tailBuffer
 	c.Stdout, c.Stderr = &b, &b
 	err := c.Run(ctx)
-	return b.String(), err
+	text := c.hideSecrets(strings.ToValidUTF8(string(b.lastBytes), ""))
+	return strings.TrimSpace(strings.ToValidUTF8(text[max(0, len(text)-maxTailBytes):], "")), err
 }
 
-// TailBuffer keeps the last bytes that were written to it.
-type TailBuffer struct{ lastBytes []byte }
+func (c Command) hideSecrets(text string) string {
+	return secret.HideWithEnv(text, append(os.Environ(), c.Env...))
+}
+
+// tailBuffer keeps the last bytes that were written to it.
+type tailBuffer struct{ lastBytes []byte }
 
 // Write implements [io.Writer].
-func (t *TailBuffer) Write(p []byte) (int, error) {
-	t.lastBytes = append(t.lastBytes, p[max(0, len(p)-maxTailBytes):]...)
-	t.lastBytes = t.lastBytes[max(0, len(t.lastBytes)-maxTailBytes):]
+func (t *tailBuffer) Write(p []byte) (int, error) {
+	t.lastBytes = append(t.lastBytes, p[max(0, len(p)-maxSearchedBytes):]...)
+	t.lastBytes = t.lastBytes[max(0, len(t.lastBytes)-maxSearchedBytes):]
 	return len(p), nil
-}
-
-// String returns the stored text, without surrounding space and invalid runes.
-func (t *TailBuffer) String() string {
-	return strings.TrimSpace(strings.ToValidUTF8(string(t.lastBytes), ""))
 }

@@ -27,3 +27,12 @@ func TestOutputReturnsLastBytes(t *testing.T) {
 		t.Errorf("output %q", text)
 	}
 }
+
+// The quoted end of the output would begin inside the password.
+func TestOutputHasNoSecrets(t *testing.T) {
+	line := `printf 'postgres://shop:%s@db \033[31m%s' "$LONG" "$CI_TOKEN"; exit 1 # --password=pw0`
+	got, err := Command{Line: line, Env: []string{"LONG=" + strings.Repeat("pw0", maxTailBytes), "CI_TOKEN=pw0token"}}.Output(t.Context())
+	if want := "postgres://db …"; got != want || err == nil || strings.Contains(err.Error(), "pw0") {
+		t.Errorf("got %q and %v, want %q and an error without the password", got, err, want)
+	}
+}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"net/url"
 	"regexp"
@@ -25,6 +26,7 @@ var ErrNotAnswered = errors.New("the request has not reached its receiver")
 type Client struct {
 	HTTP     *http.Client // has the transport and the timeout; nil: [http.DefaultClient]
 	MaxBytes int64        // of a body that is read; 0: 64 KiB
+	Header   http.Header  // is added to each request
 	Secret   string       // is hidden in addition to the secrets in a request
 }
 
@@ -51,6 +53,7 @@ func (c Client) Do(req *http.Request) (Response, error) {
 	if c.MaxBytes == 0 {
 		c.MaxBytes = defaultMaxBytes
 	}
+	maps.Copy(req.Header, c.Header)
 	req.Close = true            // HTTP/2 would keep using a connection that has died in silence
 	resp, err := client.Do(req) //nolint:gosec // the URL comes from the plan of an operator
 	if err != nil {

@@ -4,18 +4,21 @@ import (
 	"encoding/base64"
 	"net/http"
 	"net/url"
+	"os"
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/bluegreen-go/bluegreen/internal/secret"
 )
 
 // urlPattern matches a URL. Its groups are the scheme, the host, and the rest.
 var urlPattern = regexp.MustCompile(`(?i)(https?://)(?:[^\s/'"]*@)?([^\s/?#'",}]*)([/?#][^\s'",}]*)?`)
 
-// RedactURLs removes the user, the path and the query from all URLs in a text. Chat robots and
+// RedactURLs is like [secret.Hide], and also removes the path and the query from all HTTP URLs. Chat robots and
 // deployment hooks have their secrets there.
 func RedactURLs(text string) string {
-	return urlPattern.ReplaceAllStringFunc(text, func(url string) string {
+	return urlPattern.ReplaceAllStringFunc(secret.Hide(text), func(url string) string {
 		parts := urlPattern.FindStringSubmatch(url)
 		if len(parts[3]) > 1 {
 			return parts[1] + parts[2] + "/…"
@@ -45,10 +48,10 @@ func hideSecrets(answer string, req *http.Request, extra string) string {
 		}
 	}
 	slices.SortFunc(secrets, func(a, b string) int { return len(b) - len(a) }) // one may contain another
-	for _, secret := range secrets {
-		if len(secret) >= minSecretBytes {
-			answer = strings.NewReplacer(secret, "…", url.QueryEscape(secret), "…").Replace(answer)
+	for _, s := range secrets {
+		if len(s) >= minSecretBytes {
+			answer = strings.NewReplacer(s, "…", url.QueryEscape(s), "…").Replace(answer)
 		}
 	}
-	return answer
+	return secret.HideWithEnv(answer, os.Environ())
 }

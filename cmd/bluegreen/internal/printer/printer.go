@@ -59,6 +59,7 @@ func (p *Printer) IsStructured() bool { return p.Format == JSON || p.Format == Y
 // Encode writes one value as JSON or YAML. With --watch, a command writes several values. JSON
 // decoders can read them one after the other; YAML needs a separator between documents.
 func (p *Printer) Encode(v any) error {
+	v = withoutSecrets(v)
 	if p.Format == YAML {
 		return encodeYAML(p.Stdout, v)
 	}

@@ -30,7 +30,7 @@ func (r *Record) withEvent(c Change) Change {
 		c.Event = StepEvent(r.Step())
 		c.Event.Cause = given.Cause
 	}
-	if len(c.Why) > MaxReasonSize || c.Why != c.Event.Sentence() {
+	if TruncateReason(c.Why) != c.Event.Sentence() {
 		c.Event.Reason = message.Message{}
 	}
 	c.Why = TruncateReason(c.Why)

@@ -21,6 +21,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/gate"
 	"github.com/bluegreen-go/bluegreen/control/internal/response"
 	"github.com/bluegreen-go/bluegreen/control/plan"
+	"github.com/bluegreen-go/bluegreen/internal/secret"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -142,9 +143,9 @@ const (
 	MaxReasonSize = 500
 )
 
-// TruncateReason shortens a reason to maxReasonSize bytes, so that the record can store it.
+// TruncateReason removes the secrets of a reason and shortens it to [MaxReasonSize] bytes, so that the record can store it.
 func TruncateReason(why string) string {
-	if len(why) <= MaxReasonSize {
+	if why = secret.Hide(why); len(why) <= MaxReasonSize {
 		return why
 	}
 	return strings.ToValidUTF8(why[:MaxReasonSize], "") + " …"

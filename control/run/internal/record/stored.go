@@ -73,6 +73,7 @@ func Parse(channel, text string) (*Record, error) {
 		return nil, fmt.Errorf("release of %s: its plan: %w", channel, err)
 	}
 	r.setPlan(p)
+	r.hideStoredSecrets()
 	r.restoreEvents()
 	n := len(r.Machine().Steps(r.State))
 	hasStep := 0 <= r.State.At && r.State.At < n || r.State.At == n && r.State.Over()

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/foresight"
+	"github.com/bluegreen-go/bluegreen/control/gate"
 	"github.com/bluegreen-go/bluegreen/control/notify"
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/control/run"
@@ -79,7 +80,7 @@ func (h *BeginHandler) ShowForm(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	b.planChoices = b.withFormValues(r, "")
-	b.PlanText = generatePlan(b.Preset, b.Channel, b.Release, b.FirstColor, last)
+	b.PlanText = generatePlan(b.Preset, b.Channel, b.Release, b.FirstColor, visibleRecord(r, last))
 	h.addPreview(r, &b, last)
 	h.writeForm(w, r, b)
 }
@@ -87,7 +88,8 @@ func (h *BeginHandler) ShowForm(w http.ResponseWriter, r *http.Request) {
 // addPreview parses the plan in b.Text and adds its preview to b. If the plan is invalid, it sets
 // b.Error.
 func (h *BeginHandler) addPreview(r *http.Request, b *beginForm, last *run.Record) {
-	next, err := plan.ParseStage(b.PlanText, "")
+	text := withStoredSecrets(b.PlanText, last)
+	next, err := plan.ParseStage(text, "")
 	if err == nil {
 		err = next.Validate()
 	}
@@ -98,14 +100,14 @@ func (h *BeginHandler) addPreview(r *http.Request, b *beginForm, last *run.Recor
 		b.Error = err.Error()
 		return
 	}
-	b.Release, b.FirstColor, b.IsForbidden = next.Release, next.First, !h.mayBeginPlan(auth.UserFromRequest(r), b.PlanText, next, last)
-	if h.Releases.IsEnabled && !b.IsForbidden { // the release would only log a missing variable
-		if err := notify.Check(next.Notify, value.LookupEnv); err != nil {
+	b.Release, b.FirstColor, b.IsForbidden = next.Release, next.First, !h.mayBeginPlan(auth.UserFromRequest(r), text, next, last)
+	if h.Releases.IsEnabled && !b.IsForbidden { // the release would notice a missing variable too late
+		if err := errors.Join(notify.Check(next.Notify, value.LookupEnv), gate.CheckVariables(next.Gates)); err != nil {
 			b.Error = err.Error()
 			return
 		}
 	}
-	if b.Preview, err = h.newPreview(r.Context(), next, b.PlanText); err != nil {
+	if b.Preview, err = h.newPreview(r.Context(), next, text); err != nil {
 		b.Error = err.Error()
 	}
 }
@@ -133,7 +135,7 @@ func (h *BeginHandler) Submit(w http.ResponseWriter, r *http.Request) {
 	}
 	now := b.Revision
 	b.Revision = at
-	b.applyForm(r, last)
+	b.applyForm(r, visibleRecord(r, last))
 	h.addPreview(r, &b, last)
 	if b.Error != "" || b.HasConflict || r.PostFormValue("do") != "begin" {
 		b.Revision = now
@@ -148,7 +150,7 @@ func (h *BeginHandler) Submit(w http.ResponseWriter, r *http.Request) {
 	case at != now:
 		err = fmt.Errorf("channel %s: it is at revision %d, but the page showed revision %d: %w", b.Channel, now, at, sdk.ErrConflict)
 	default:
-		rec, err = run.NewRunner(h.storeForUser(u), run.WithAuthor(u.Name)).Begin(r.Context(), b.PlanText)
+		rec, err = run.NewRunner(h.storeForUser(u), run.WithAuthor(u.Name)).Begin(r.Context(), withStoredSecrets(b.PlanText, last))
 	}
 	h.Audit.Record(r, "begin", slog.String("channel", b.Channel), slog.String("release", b.Release), slog.Int64("at", at), slog.Any("error", err))
 	if err == nil {

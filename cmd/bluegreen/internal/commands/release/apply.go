@@ -14,6 +14,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/input"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/session"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/usage"
+	"github.com/bluegreen-go/bluegreen/control/gate"
 	"github.com/bluegreen-go/bluegreen/control/notify"
 	"github.com/bluegreen-go/bluegreen/control/run"
 	"github.com/bluegreen-go/bluegreen/control/store"
@@ -67,7 +68,7 @@ requires a manual start.`,
 				return err
 			}
 			for _, s := range stages {
-				if err := notify.Check(s.Notify, value.LookupEnv); err != nil { // the release would only log it
+				if err := errors.Join(notify.Check(s.Notify, value.LookupEnv), gate.CheckVariables(s.Gates)); err != nil { // before a colour is drained
 					return exit.AsUsageError(err)
 				}
 			}

@@ -92,7 +92,7 @@ func printRelease(out *printer.Printer, b *view.Board) error {
 			Harm       string          `json:"harm,omitempty"`
 			Faults     []store.Blocker `json:"faults,omitempty"`
 			Possible   []run.Input     `json:"possible,omitempty"`
-		}{b.Release, b.Unattended, b.Health, b.Harm, faults, b.Legal()}), result)
+		}{b.Release.ForDisplay(), b.Unattended, b.Health, b.Harm, faults, b.Legal()}), result)
 	}
 	printer.WriteSummary(out.Stdout, b)
 	for _, f := range faults {
