@@ -89,6 +89,7 @@ func (m *Messages) Stats() Stats { return Stats(m.stamper.Stats()) }
 // Stamp adds the decisions, the epoch and the trace to a message before it is sent. It returns the
 // context of the message's request: ctx itself, unless the message begins a request. The producers
 // of [Messages.Producer] call it. Call it yourself if you send messages in another way.
+// A trace or baggage that the application has written into the message stays.
 //
 // In the first seconds of a process, a message that begins a request waits for the traffic rules,
 // as in [tracing.Tracer.Wait].
@@ -97,9 +98,9 @@ func (m *Messages) Stamp(ctx context.Context, msg *primitive.Message) context.Co
 		return ctx
 	}
 	if m.attributes == nil {
-		return m.stamper.Stamp(ctx, msg.Topic, propertyCarrier{msg}, nil)
+		return m.stamper.Stamp(ctx, &msg.Topic, propertyCarrier{msg}, nil)
 	}
-	return m.stamper.Stamp(ctx, msg.Topic, propertyCarrier{msg}, func() sdk.Attributes { return m.attributes(msg) })
+	return m.stamper.Stamp(ctx, &msg.Topic, propertyCarrier{msg}, func() sdk.Attributes { return m.attributes(msg) })
 }
 
 // Receive continues the request of a received message, or begins one. Call it before you handle the

@@ -73,11 +73,12 @@ func (m *Messages) Stats() Stats { return Stats(m.stamper.Stats()) }
 // Stamp adds the decisions, the epoch and the trace to a message before it is sent. It returns the
 // context of the message's request: ctx itself, unless the message begins a request. The producer
 // of [Messages.Producer] calls it. Call it yourself if you send messages in another way.
+// A trace or baggage that the application has written into the message stays.
 func (m *Messages) Stamp(ctx context.Context, msg *golang.Message) context.Context {
 	if msg == nil {
 		return ctx
 	}
-	return m.stamper.Stamp(ctx, msg.Topic, properties(msg.GetProperties()), nil)
+	return m.stamper.Stamp(ctx, &msg.Topic, properties(msg.GetProperties()), nil)
 }
 
 func (m *Messages) client() *sdk.Client { return m.stamper.Tracer().Client() }

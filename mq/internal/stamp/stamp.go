@@ -6,7 +6,6 @@ import (
 	"context"
 	"log/slog"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 
@@ -85,41 +84,23 @@ func (s *Stamper) Stats() Stats {
 // Stamp adds the decisions, the epoch and the trace to a message before it is sent to a topic. It
 // returns the context of the message's request: ctx itself, unless the message begins a request. In
 // that case attributes, which may be nil, returns the attributes by which the request is decided.
-func (s *Stamper) Stamp(ctx context.Context, topic string, msg Message, attributes func() sdk.Attributes) context.Context {
+//
+// A trace or baggage that the application has written stays. topic must point to the field of the client's
+// message, because its address identifies a message that is sent again.
+func (s *Stamper) Stamp(ctx context.Context, topic *string, msg Message, attributes func() sdk.Attributes) context.Context {
 	ctx, trail := s.ensureRequest(ctx, attributes)
-	trail.RecordSend(topic)
-	s.census.Add(census.SentTopics, topic)
+	trail.RecordSend(*topic)
+	s.census.Add(census.SentTopics, *topic)
 	fields := s.propagatorFields()
-	removeProperties(msg, fields)
+	removeEarlierTrace(topic, msg, fields)
+	s.setDecisions(ctx, *topic, msg, trail.Text())
 	if s.config.Propagator != nil {
-		s.config.Propagator.Inject(ctx, msg)
+		s.addTrace(ctx, topic, msg, fields)
 	}
-	text, property := trail.Text(), ""
-	if text != "" {
-		property = s.epochProperty()
-	}
-	msg.Set(tracing.Key, text)
-	msg.Set(mq.KeyEpoch, property)
-	s.trimProperties(ctx, topic, msg, fields)
-	if slices.Contains(fields, baggageKey) && !slices.Contains(fields, tracing.Key) { // [tracing.Propagator] does it by itself
+	if slices.Contains(fields, baggageKey) {
 		copyDecisionsToBaggage(msg)
 	}
 	return ctx
-}
-
-// baggageKey is the property that holds W3C baggage.
-const baggageKey = "baggage"
-
-// copyDecisionsToBaggage copies the decisions of a message into its baggage if there is room, so that a
-// consumer with only OpenTelemetry passes them on.
-func copyDecisionsToBaggage(msg Message) {
-	text, old := msg.Get(tracing.Key), msg.Get(baggageKey)
-	if text == "" && !strings.Contains(old, tracing.Key) {
-		return
-	}
-	if msg.Set(baggageKey, tracing.RenewBaggage([]string{old}, text)); msg.SizeOverLimit() > 0 {
-		msg.Set(baggageKey, tracing.RenewBaggage([]string{old}, ""))
-	}
 }
 
 // ensureRequest returns the request to which a message belongs. This is the request of ctx, with added
@@ -233,25 +214,15 @@ func (s *Stamper) propagatorFields() []string {
 	return s.config.Propagator.Fields()
 }
 
-func removeProperties(msg Message, keys []string) {
-	for _, k := range keys {
-		msg.Set(k, "")
-	}
-}
-
-// trimProperties removes properties that exceed the limit: first the trace, which has the given fields, then
-// both the decisions and the epoch, because each of them is useless without the other.
-func (s *Stamper) trimProperties(ctx context.Context, topic string, msg Message, fields []string) {
-	text := msg.Get(tracing.Key)
-	traced := slices.ContainsFunc(fields, func(f string) bool { return f != tracing.Key && msg.Get(f) != "" })
-	if traced && msg.SizeOverLimit() > 0 {
-		removeProperties(msg, fields)
-		msg.Set(tracing.Key, text) // it may be one of the propagator's fields
-		s.sentWithoutTrace.Add(1)
-	}
+// setDecisions sets the decisions and the epoch. If they exceed the limit, it omits both, because each of them is
+// useless without the other.
+func (s *Stamper) setDecisions(ctx context.Context, topic string, msg Message, text string) {
+	msg.Set(tracing.Key, text)
 	if text == "" {
+		msg.Set(mq.KeyEpoch, "")
 		return
 	}
+	msg.Set(mq.KeyEpoch, s.epochProperty())
 	if excess := msg.SizeOverLimit(); excess > 0 {
 		msg.Set(tracing.Key, "")
 		msg.Set(mq.KeyEpoch, "")
