@@ -141,8 +141,8 @@ func (r *responder) continueExperiment() Action {
 	switch {
 	case r.state.TakesDrainBack() && r.hasKeptShare():
 		return r.stop(Load, textShareKept.New(r.state.Hold.reason()))
-	case r.seen.HasHoldFailed && !r.state.TakesDrainBack(): // it counts, so an operator decides in the end
-		return r.conclude()
+	case r.hasMoveFailed() && !r.state.TakesDrainBack():
+		return r.awaitMove()
 	case r.seen.IsUnreadable:
 		return Action{}
 	case r.isHarmed() && isEqual(r.state.Hold.Share):

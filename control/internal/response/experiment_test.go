@@ -1,6 +1,7 @@
 package response
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -76,6 +77,26 @@ func TestFailuresThatReturnWithAShareGetNoSecondFallback(t *testing.T) {
 	}{{failing, FallingBack}, {Verdict{}, Resuming}, {Verdict{}, Following}, {failing, Following}} {
 		if s.next(step.verdict); s.state.Mode() != step.want {
 			t.Fatalf("verdict %d: got the mode %q, want %q", i, s.state.Mode(), step.want)
+		}
+	}
+}
+
+func TestMoveThatFailedIsNoResult(t *testing.T) {
+	fail := func(_ *State, o *Observation) {
+		o.HasHoldFailed = true
+		o.Share = shareOfBlue(100)
+	}
+	for name, tt := range map[string]struct {
+		scene scene
+		want  ActionKind
+	}{
+		"harm lasts":        {scene{phase: FullLoad, blue: 85, fails: failing(1, 0), hold: comparison, edit: fail}, Question},
+		"harm has ended":    {scene{phase: FullLoad, blue: 85, hold: comparison, edit: fail}, Store},
+		"a suspicion lasts": {scene{phase: Ramp, blue: 10, verdict: suspicion, hold: fallback, edit: fail}, Question},
+	} {
+		s, a := Respond(tt.scene.build(t))
+		if a.Kind != tt.want || !strings.Contains(a.Event.Sentence(), "no result") || s.Attempts.FailureRetests > 0 {
+			t.Errorf("%s: got %v and %+v, want action %d without a result", name, a, s.Attempts, tt.want)
 		}
 	}
 }

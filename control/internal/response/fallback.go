@@ -64,13 +64,38 @@ func (r *responder) awaitsVerdict() bool {
 
 // continueFallback ends a fallback that has not convicted the new code.
 func (r *responder) continueFallback() Action {
-	if a, hasYielded := r.yieldToOperator(); hasYielded || r.awaitsVerdict() {
+	if a, hasYielded := r.yieldToOperator(); hasYielded {
 		return a
 	}
-	if len(r.verdict.Names) > 0 {
+	switch {
+	case r.hasMoveFailed():
+		return r.awaitMove()
+	case r.awaitsVerdict():
+		return Action{}
+	case len(r.verdict.Names) > 0:
 		return r.ask(textWorseAtFirstStep.New())
 	}
 	return r.resume(textSuspicionPassed.New())
+}
+
+// hasMoveFailed reports whether the runner has tried in vain to publish the share of the mode.
+func (r *responder) hasMoveFailed() bool {
+	return r.seen.HasHoldFailed && r.seen.Share != r.state.Hold.Share
+}
+
+// awaitMove handles a move that could not be made, which is no result. The runner keeps trying while its reason lasts.
+func (r *responder) awaitMove() Action {
+	switch {
+	case r.hasLastingHarm():
+		return r.askAboutHarm(Unknown, textDetail.New(textNoResult.New(), harmMessage(r.harm)))
+	case len(r.verdict.Names) > 0:
+		return r.ask(textNoResult.New())
+	case r.isHarmed(), r.seen.IsUnreadable:
+		return Action{}
+	case r.state.Hold.Suspect == Slowness: // mild slowness must not hold the release for ever
+		r.state.Attempts.SlownessEnd = r.now
+	}
+	return r.resume(textNoResult.New())
 }
 
 // resume brings the share back that a fallback or an experiment has replaced.

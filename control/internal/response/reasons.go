@@ -26,6 +26,7 @@ var (
 	textCompare          = message.Declare("response.compare", "the old code gets a share again, to compare both colours over the same seconds")
 	textWiden            = message.Declare("response.widen", "the comparison has no result yet, so both colours get equal load")
 	textCleared          = message.Declare("response.cleared", "the comparison has not shown that the new code is worse")
+	textNoResult         = message.Declare("response.no-result", "the traffic could not be moved, so the gate has no result")
 	textRelapse          = message.Declare("response.relapse", "the new code looks worse whenever it has all requests")
 	textRelapseConvicts  = message.Declare("response.relapse-convicts", "the new code suffers whenever it has all requests, and the old code has carried this load: %s")
 	textOutside          = message.Declare("response.outside", "both colours suffer, so the cause is outside the release")

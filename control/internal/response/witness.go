@@ -97,7 +97,7 @@ func (r *responder) continueWitness() Action {
 	hasAnswered := r.unserved(since, second).Total >= minWitnessRequests
 	switch {
 	case r.seen.HasHoldFailed:
-		return r.conclude()
+		return r.repeatStep(textNoResult.New())
 	case r.contrast(second, since).Evidence() >= stats.Noticeable && !r.failsMore(first):
 		if r.held() >= r.patience() {
 			return r.askAboutHarm(OldCode, r.contrast(second, since).Message())

@@ -77,7 +77,7 @@ func Of(rec *record.Record, in timeline.Input) *timeline.Timeline {
 		t.Share = a.rules.Share
 		t.Traffic = describeTraffic(rec, in.Status)
 	}
-	t.Next = nextAction(rec, in.IsUnattended)
+	t.Next = nextAction(rec, t.Users, in.IsUnattended)
 	for _, command := range record.Possible(rec, in.Status) {
 		if string(command) != t.Next.Command {
 			t.Others = append(t.Others, string(command))

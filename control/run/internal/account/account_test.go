@@ -177,7 +177,7 @@ func TestEmergencyPagesAdviseTheNextAction(t *testing.T) {
 			}
 			heading := regexp.MustCompile(`(?m)^## .*` + sign + `.*\n\n.*?bluegreen (\w+)`)
 			section := heading.FindStringSubmatch(string(text))
-			if want := nextAction(r.Record, true).Command; section == nil || section[1] != want {
+			if want := nextAction(r.Record, timeline.Users{}, true).Command; section == nil || section[1] != want {
 				t.Errorf("%s, %s: got the section %q, want %s first", page, sign, section, want)
 			}
 		}
@@ -282,6 +282,19 @@ func TestColorIsDrainedOnlyWithACertificate(t *testing.T) {
 		st.Channel = &sdk.Channel{State: sdk.Active, Share: response.Share{Green: 1}, Stage: sdk.Both(sdk.Full).With(sdk.Blue, sdk.Out)}
 		if got := describeTraffic(begin(t, tutorial).Record, &st).String(); !strings.HasPrefix(got, want) {
 			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+func TestWaitOfThePlanAdvisesByHowUsersFare(t *testing.T) {
+	r := begin(t, tutorial).goTo(5)
+	r.State.Status = record.Waiting
+	for users, want := range map[timeline.Welfare]string{
+		timeline.AsBefore: "promote: the plan asks", timeline.InDoubt: "promote: not yet", timeline.Worse: "rollback: users suffer",
+	} {
+		next := nextAction(r.Record, timeline.Users{State: users}, false)
+		if got := next.Command + ": " + next.Reason.String(); !strings.HasPrefix(got, want) {
+			t.Errorf("%s: got %q, want %q", users, got, want)
 		}
 	}
 }

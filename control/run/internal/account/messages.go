@@ -107,6 +107,7 @@ var (
 	nextResume           = message.Declare("timeline.next.resume", "the release stays at this share until you resume it")
 	nextDeployByHand     = message.Declare("timeline.next.deploy", "first deploy %s to %s yourself")
 	nextConfirm          = message.Declare("timeline.next.confirm", "the plan asks you to check the services first")
+	nextInDoubt          = message.Declare("timeline.next.doubt", "not yet: users may be suffering, so wait for the result of the gate")
 	nextAfterFinding     = message.Declare("timeline.next.finding", "the gate could not clear the new code; use promote only if you expect this finding")
 	nextMendOutside      = message.Declare("timeline.next.outside", "first mend the cause; the old code suffers too, so a rollback would not help")
 	nextAddCapacity      = message.Declare("timeline.next.capacity", "first add capacity, or wait for less traffic")

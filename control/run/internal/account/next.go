@@ -8,10 +8,10 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/timeline"
 )
 
-// nextAction returns what an operator should do, or the zero Action. It reads nothing but the record, so that all displays
-// agree. docs/emergency.md has the same table.
-func nextAction(rec *record.Record, isUnattended bool) timeline.Action {
-	next := nextAtStop(rec)
+// nextAction returns what an operator should do, or the zero Action. It reads nothing but the record and how users fare,
+// so that all displays agree. docs/emergency.md has the same table.
+func nextAction(rec *record.Record, users timeline.Users, isUnattended bool) timeline.Action {
+	next := nextAtStop(rec, users)
 	needsRunner := isUnattended && !rec.State.Over() && rec.ParsedPlan().Deploy.Controller == nil
 	switch {
 	case !needsRunner, next.Command == string(record.Rollback): // that command is a runner
@@ -27,7 +27,7 @@ func action(in record.Input, reason message.Format, args ...any) timeline.Action
 	return timeline.Action{Command: string(in), Reason: reason.New(args...)}
 }
 
-func nextAtStop(rec *record.Record) timeline.Action {
+func nextAtStop(rec *record.Record, users timeline.Users) timeline.Action {
 	state := rec.State
 	var last record.Change
 	if len(rec.Log) > 0 {
@@ -41,20 +41,19 @@ func nextAtStop(rec *record.Record) timeline.Action {
 	case state.Status == record.Paused:
 		return action(record.Resume, nextResume)
 	case state.Status == record.Waiting:
-		return nextInWait(rec)
+		return nextInWait(rec, users)
 	case state.Status == record.Failed:
 		return nextAfterFailure(rec, last)
 	}
 	return timeline.Action{}
 }
 
-func nextInWait(rec *record.Record) timeline.Action {
-	step := rec.Step()
-	if !rec.State.IsAsking || rec.State.IsRollback() {
-		if step.Kind == plan.Person && step.Phase != plan.Verifying {
-			return action(record.Continue, nextDeployByHand, payload(rec.ParsedPlan(), step.Phase == plan.Restoring), message.Color(step.Color))
-		}
-		return action(record.Continue, nextConfirm)
+func nextInWait(rec *record.Record, users timeline.Users) timeline.Action {
+	if rec.State.IsRollback() {
+		return nextInPlan(rec)
+	}
+	if !rec.State.IsAsking {
+		return nextWithoutQuestion(rec, users)
 	}
 	switch cause := eventOfReason(rec).Cause; {
 	case cause == response.Code:
@@ -65,6 +64,27 @@ func nextInWait(rec *record.Record) timeline.Action {
 		return action(record.Continue, nextMendProcesses, message.Color(rec.SparedColor()))
 	}
 	return rollbackOr(record.Continue, rec, nextAfterHarm)
+}
+
+// nextWithoutQuestion returns the action in a wait of the plan. The gate asks nothing there, so the advice names the harm.
+func nextWithoutQuestion(rec *record.Record, users timeline.Users) timeline.Action {
+	next := nextInPlan(rec)
+	switch {
+	case rec.WatchPhase() < response.Ramp: // no new code is watched
+	case users.State == timeline.Worse:
+		return rollbackOr(record.Continue, rec, nextAfterHarm)
+	case users.Suffer(), rec.Watch().Mode().SuspendsStep():
+		next.Reason = message.Join(nextInDoubt.New(), next.Reason)
+	}
+	return next
+}
+
+func nextInPlan(rec *record.Record) timeline.Action {
+	step := rec.Step()
+	if step.Kind == plan.Person && step.Phase != plan.Verifying {
+		return action(record.Continue, nextDeployByHand, payload(rec.ParsedPlan(), step.Phase == plan.Restoring), message.Color(step.Color))
+	}
+	return action(record.Continue, nextConfirm)
 }
 
 // rollbackOr advises a rollback, or another input if the old code has just done no better than the new code.

@@ -1,5 +1,5 @@
 // Package announce tells the receivers of a plan about a release. Most messages follow from the changes in its log.
-// unstored.go has those that no stored change causes.
+// unstored.go and problems.go have those that no stored change causes.
 package announce
 
 import (
@@ -36,8 +36,9 @@ type Notifier struct {
 	client               storage.Client
 	panelURL             string // the default of [plan.Notify.Panel]
 	sender               *notify.Sender
-	lastNotifiedRevision int64    // 0: begin with the last change
-	delayAnnouncedAt     sync.Map // reason to go back → time.Time
+	lastNotifiedRevision int64                       // 0: begin with the last change
+	delayAnnouncedAt     sync.Map                    // reason to go back → time.Time
+	faultSeenAt          map[store.Blocker]time.Time // by kind, service and colour
 }
 
 // New returns a notifier. The caller must close it.
@@ -203,7 +204,7 @@ func eventsForChange(c record.Change) []plan.Event {
 	switch c.Input {
 	case record.Shift:
 		return all
-	case inputHarm:
+	case inputNotice:
 		return []plan.Event{plan.NeedsPerson}
 	case record.Begin:
 		all = append(all, plan.Begun)

@@ -79,7 +79,7 @@ func (n *Notifier) Harm(ctx context.Context, rec *record.Record, harm response.E
 	if n.sender == nil {
 		return
 	}
-	c := record.Change{Revision: rec.Revision, At: time.Now().UTC(), By: n.client.Author, Input: inputHarm, Why: harm.Sentence(), Step: rec.Step().String(), Status: rec.State.Status}
+	c := record.Change{Revision: rec.Revision, At: time.Now().UTC(), By: n.client.Author, Input: inputNotice, Why: harm.Sentence(), Step: rec.Step().String(), Status: rec.State.Status}
 	for _, m := range newNotifications(rec, c, "") {
 		m.ID = m.ID + "/harm"
 		m.IsHarm = true
@@ -94,8 +94,8 @@ func (n *Notifier) Harm(ctx context.Context, rec *record.Record, harm response.E
 	}
 }
 
-// inputHarm marks the change of such a message. No log has it.
-const inputHarm record.Input = "harm"
+// inputNotice marks the change of a message about harm or a problem. No log has it.
+const inputNotice record.Input = "notice"
 
 // Unattended tells people that the release needs a runner. It sends for at most the time limit, and closes the notifier.
 func (n *Notifier) Unattended(rec *record.Record, why string, t *timeline.Timeline, limit time.Duration) {

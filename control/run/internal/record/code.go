@@ -164,6 +164,7 @@ func (r *Record) Course() store.Course {
 	now := *r
 	c := store.Course{Back: r.State.route().returnsFirst() || r.State.IsRollback(), IgnoresMissing: r.State.IsRollback(), IsWaived: now.IsWaived, Trial: r.colorOnTrial()}
 	c.DefersMissing = r.watch.Mode().DefersMissing()
+	c.MayCross = now.crossingServices()
 	c.TestsLoad = r.testsLoad()
 	if phase := r.Step().Phase; c.TestsLoad || phase == plan.Ramping || phase == plan.Verifying {
 		c.Ramps = r.plan.Ramps

@@ -111,6 +111,25 @@ func (r *Record) colorOnTrial() sdk.Color {
 	return sdk.Neutral
 }
 
+// crossingServices returns store.Course.MayCross. A finding against the new code justifies calls between the old and
+// the new code. Other moves bypass only the services that the release does not deploy.
+func (r *Record) crossingServices() func(service string) bool {
+	all := func(string) bool { return true }
+	unchanged := func(service string) bool { return !r.DeploysService(service) }
+	abortsNewCode := r.State.Status == Aborting && r.State.Deployed
+	switch {
+	case r.State.route() != forward:
+		return nil
+	case abortsNewCode && r.Conviction() != "":
+		return all
+	case abortsNewCode, r.watch.TakesStepBack():
+		return unchanged
+	case r.watch.Mode().SuspendsStep():
+		return all
+	}
+	return nil
+}
+
 // updateWatch sets the state of the response after an input. before is the record without its change.
 func (r *Record) updateWatch(before *Record, in Input, now time.Time) {
 	switch {

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/ramp"
 	"github.com/bluegreen-go/bluegreen/control/internal/response"
 	"github.com/bluegreen-go/bluegreen/control/run/internal/announce"
 	"github.com/bluegreen-go/bluegreen/control/run/internal/clock"
@@ -127,8 +128,10 @@ func (e *Executor) replaceWitness(rec *record.Record) Task {
 	}}
 }
 
-// addedShareWork publishes the share of the response, and waits until the response ends it.
+// addedShareWork publishes the share of the response, and waits until the response ends it. If the share cannot be
+// published, it tells people, and keeps trying during the wait.
 func (e *Executor) addedShareWork(rec *record.Record) Work {
+	isMissing := false // the rules lack the share
 	publish := func(ctx context.Context) Result {
 		err := e.publishDespiteRestart(ctx, rec)
 		mayFail := errors.Is(err, sdk.ErrConflict) || rec.Watch().Mode() == response.Approaching
@@ -136,14 +139,36 @@ func (e *Executor) addedShareWork(rec *record.Record) Work {
 			return e.resultOf(ctx, rec, err)
 		}
 		// The release may already wait for an operator, and then cannot fail.
-		e.Log.Warn("release: failed to change the share after a verdict", "channel", rec.Channel, "error", err)
+		if isMissing = e.lacksAddedShare(ctx, rec); isMissing {
+			e.Notifier.FailedMove(rec, err)
+		} else {
+			e.Log.Warn("release: failed to complete a change of the share", "channel", rec.Channel, "error", err)
+		}
 		return Result{Err: err}
 	}
-	wait := Task{Moment: rec.Moment()}
+	wait := Task{Moment: rec.Moment(), Operation: func(ctx context.Context) Result {
+		for isMissing && clock.Sleep(ctx, e.PollInterval) == nil {
+			if publish(ctx).Err == nil {
+				return Result{}
+			}
+		}
+		<-ctx.Done()
+		return Result{}
+	}}
 	if rec.State.Status == record.Running {
 		wait.Moment = response.Before
 	}
 	return Work{[]Task{{Moment: response.Working, Operation: publish}, wait}, record.Reload}
+}
+
+// lacksAddedShare reports whether the share of the response is still to be published. Rules of an operator stay.
+func (e *Executor) lacksAddedShare(ctx context.Context, rec *record.Record) bool {
+	ch, err := e.Rules(ctx, rec.Channel)
+	if err != nil {
+		return true
+	}
+	share, _ := rec.Watch().AddedShare()
+	return !ch.Release.ByHand && ramp.PartOf(ch.Share, sdk.Blue) != ramp.PartOf(share, sdk.Blue)
 }
 
 // maxRestartTime covers the first restarts of a crashed process. A longer wait would delay the call for an operator.

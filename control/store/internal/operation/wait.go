@@ -11,6 +11,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/control/internal/roster"
 	"github.com/bluegreen-go/bluegreen/control/store/internal/model"
+	"github.com/bluegreen-go/bluegreen/control/store/internal/settings"
 	"github.com/bluegreen-go/bluegreen/internal/barrier"
 	"github.com/bluegreen-go/bluegreen/internal/pause"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -19,11 +20,30 @@ import (
 // ConvergenceBlockers returns the blockers of the condition that all expected processes follow the
 // document.
 func (op *Operation) ConvergenceBlockers(r *roster.Roster) []fleet.Blocker {
-	blockers := r.ConvergenceBlockers(model.ToFleetDocument(op.Doc), op.RequiredProcesses)
+	doc := model.ToFleetDocument(op.Doc)
+	if op.Settings.ProtectsUsers() {
+		doc.Channel = op.waiveFaultyServices(r)
+	}
+	blockers := r.ConvergenceBlockers(doc, op.RequiredProcesses)
 	if c := op.Settings.Course; c != nil && c.DefersMissing {
 		blockers = slices.DeleteFunc(blockers, isMissing)
 	}
 	return fleet.SortBlockers(blockers)
+}
+
+// waiveFaultyServices returns a copy of the document for one check. It waives the services that lack processes or have
+// a wrong version, if their calls may use the other colour. Their callers would never converge.
+func (op *Operation) waiveFaultyServices(r *roster.Roster) *sdk.Channel {
+	ch := op.Doc.Clone()
+	faults := slices.Concat(r.TooFewProcessesBlockers(ch, op.RequiredProcesses), r.WrongVersionBlockers(ch, sdk.Blue), r.WrongVersionBlockers(ch, sdk.Green))
+	settings.SetWaived(ch, func(service string, color sdk.Color) bool {
+		isFaulty := slices.ContainsFunc(faults, func(b fleet.Blocker) bool { return b.Service == service && b.Color == color })
+		if isFaulty && op.Settings.Course.MayCross(service) {
+			return true
+		}
+		return ch.IsWaived(service, color)
+	})
+	return ch
 }
 
 // BlockersOfPresent is like ConvergenceBlockers without the missing processes.

@@ -54,8 +54,7 @@ func AnnounceDifferences(op *operation.Operation, color sdk.Color) error {
 // get safely. The colour with the old code can always get traffic.
 func CheckDifferences(ctx context.Context, op *operation.Operation, next *sdk.Channel) error {
 	for _, c := range sdk.Colors {
-		gains := next.Share.Of(c)*op.Doc.Share.Of(c.Other()) > op.Doc.Share.Of(c)*next.Share.Of(c.Other())
-		if gains && op.Doc.Stage.Of(c) < sdk.Full && c != op.Doc.Release.Stable {
+		if gains(c, op.Doc.Share, next.Share) && op.Doc.Stage.Of(c) < sdk.Full && c != op.Doc.Release.Stable {
 			op.ObserveProcesses(ctx, nil)
 			return refuseUnsafeDifferences(op, c, op.CompareColors(op.Doc.Channel).List(c))
 		}

@@ -16,16 +16,20 @@ import (
 
 // AwaitNoFaults blocks a step while a colour has a fault. share is the split that the step relies on.
 // An operator may take traffic from a colour that is down, and all traffic from any colour. A release
-// with a plan needs both colours, because it must be able to abort.
+// with a plan needs both colours, because it must be able to abort. A move that protects users waits only for
+// services whose calls cannot use the other colour.
 func AwaitNoFaults(ctx context.Context, op *operation.Operation, share sdk.PerColor[int]) error {
 	if !op.Doc.IsActive() {
 		return nil
 	}
 	findBlockers := func(r *roster.Roster) []fleet.Blocker {
-		return slices.DeleteFunc(processes.FindFaults(op.Storage, r, op.Doc.Channel, sdk.Colors[:]...), func(b fleet.Blocker) bool {
-			c, now := b.Color, op.Doc.Share
-			shrinks := int64(share.Of(c))*int64(now.Of(c.Other())) < int64(now.Of(c))*int64(share.Of(c.Other()))
-			return op.Settings.Fence == 0 && (share.Of(c) == 0 || b.Kind == fleet.KindDown && shrinks)
+		faults := processes.FindFaults(op.Storage, r, op.Doc.Channel, sdk.Colors[:]...)
+		if op.Settings.ProtectsUsers() {
+			return blockersOfProtection(op, faults, share)
+		}
+		return slices.DeleteFunc(faults, func(b fleet.Blocker) bool {
+			isRelieved := b.Kind == fleet.KindDown && gains(b.Color.Other(), op.Doc.Share, share)
+			return op.Settings.Fence == 0 && (share.Of(b.Color) == 0 || isRelieved)
 		})
 	}
 	var found []fleet.Blocker
@@ -34,21 +38,54 @@ func AwaitNoFaults(ctx context.Context, op *operation.Operation, share sdk.PerCo
 	if len(found) == 0 {
 		return nil
 	}
+	if op.Settings.ProtectsUsers() && op.Doc.WhenEmpty == sdk.Fail { // operators must learn of it at once
+		return op.RefuseOrWarn(op.Settings.Force, model.RuleS2, "the channel has --when-empty fail, so calls to these services would fail: "+fleet.Summarize(found))
+	}
 	return op.Await(ctx, "running processes with the right version", op.Settings.Timeout, findBlockers)
 }
 
-// RefuseIfColorIsDown returns an error if the colour that would get all traffic has lost all processes of a
-// service. Reports that cannot be read prove nothing, so they do not stop an abort. Just after an outage, it first
-// gives the processes their time to reconnect.
-func RefuseIfColorIsDown(ctx context.Context, op *operation.Operation, color sdk.Color) error {
+// gains reports whether a colour has a larger part of the requests after a change of the share.
+func gains(c sdk.Color, from, to sdk.PerColor[int]) bool {
+	return int64(to.Of(c))*int64(from.Of(c.Other())) > int64(from.Of(c))*int64(to.Of(c.Other()))
+}
+
+// blockersOfProtection returns the faults for which users would fare worse with the share.
+func blockersOfProtection(op *operation.Operation, faults []fleet.Blocker, share sdk.PerColor[int]) []fleet.Blocker {
+	down := slices.DeleteFunc(faults, func(b fleet.Blocker) bool {
+		return b.Kind != fleet.KindDown || !gains(b.Color, op.Doc.Share, share)
+	})
+	if MayBypass(op, down) {
+		return nil
+	}
+	return down
+}
+
+// MayBypass reports whether a colour may get traffic although some of its services are down. The other colour then
+// answers their calls. A colour without any service has nothing to offer.
+func MayBypass(op *operation.Operation, down []fleet.Blocker) bool {
+	if !op.Settings.ProtectsUsers() || op.Doc.WhenEmpty == sdk.Fail {
+		return false
+	}
+	isNeeded := func(b fleet.Blocker) bool { return !op.Settings.Course.MayCross(b.Service) }
+	return len(down) < len(op.Doc.Services) && !slices.ContainsFunc(down, isNeeded)
+}
+
+// FindDownServices returns the services that have lost all processes of a colour. Reports that cannot be read prove
+// nothing, so they do not stop an abort. Just after an outage, it first gives the processes their time to reconnect.
+func FindDownServices(ctx context.Context, op *operation.Operation, color sdk.Color) ([]fleet.Blocker, error) {
 	down := op.DownServices(ctx, color)
 	for ; len(down) > 0 && !op.Settings.Force && op.IsOutage(); down = op.DownServices(ctx, color) {
 		if !pause.For(ctx, time.Second) {
-			return context.Cause(ctx)
+			return nil, context.Cause(ctx)
 		}
 	}
+	return fleet.SortBlockers(down), nil
+}
+
+// RefuseDownServices returns an error if services are down on the colour that would get all traffic.
+func RefuseDownServices(op *operation.Operation, down []fleet.Blocker) error {
 	if len(down) == 0 {
 		return nil
 	}
-	return op.RefuseOrWarn(op.Settings.Force, model.RuleS2, color.String()+" cannot take all traffic: "+fleet.Summarize(fleet.SortBlockers(down))+"; start its processes first, or use --force")
+	return op.RefuseOrWarn(op.Settings.Force, model.RuleS2, down[0].Color.String()+" cannot take all traffic: "+fleet.Summarize(down)+"; start its processes first, or use --force")
 }

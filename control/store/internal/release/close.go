@@ -84,20 +84,36 @@ func Abort(ctx context.Context, s *storage.Client, channel string, color sdk.Col
 	return cert, checkVersionsAfterAbort(op, color.Other())
 }
 
-// withdraw publishes the first step of an abort with its deadline, unless the rules already have it.
+// withdraw publishes the first step of an abort with its deadline, unless the rules already have it. It returns an
+// error if the other colour lacks a service, so that the last processes of that service stay in.
 func withdraw(ctx context.Context, op *operation.Operation, color sdk.Color, hard bool) error {
 	if err := transition.CheckActive(op.Doc.Channel, color); err != nil {
 		return err
 	}
-	isOut := op.Doc.Stage.Of(color) == sdk.Out
-	if !isOut {
-		letCallersReconnect(op, color.Other())
-		if err := precondition.RefuseIfColorIsDown(ctx, op, color.Other()); err != nil {
-			return err
-		}
+	if op.Doc.Stage.Of(color) == sdk.Out {
+		return publishWithdrawal(ctx, op, color, false)
 	}
+	letCallersReconnect(op, color.Other())
+	down, err := precondition.FindDownServices(ctx, op, color.Other())
+	if err != nil {
+		return err
+	}
+	refusal := precondition.RefuseDownServices(op, down)
+	if refusal == nil {
+		return publishWithdrawal(ctx, op, color, hard)
+	}
+	if !precondition.MayBypass(op, down) {
+		return refusal
+	}
+	if err := publishWithdrawal(ctx, op, color, false); err != nil {
+		return err
+	}
+	return model.NewRuleError(model.RuleS2, op.Doc.Channel, "%s has lost its share, but cannot be drained: %s; start these processes, because their messages and jobs wait", color, fleet.Summarize(down))
+}
+
+func publishWithdrawal(ctx context.Context, op *operation.Operation, color sdk.Color, hard bool) error {
 	step, note := transition.BeginAbort, ": no share"
-	if hard && !isOut {
+	if hard {
 		op.ObserveProcesses(ctx, operation.NoBlockers) // dead processes must not count in the proof that the other colour serves
 		step, note = transition.AbortImmediately, " hard"
 	} else if op.Doc.IsWithdrawn(color) {
@@ -145,20 +161,28 @@ func awaitOpenedColor(ctx context.Context, op *operation.Operation, color sdk.Co
 }
 
 // checkVersionsAfterAbort names the processes of the remaining colour that have another version. It
-// returns an error if they get requests, because their service has no other process of the colour.
+// returns an error if they get requests, because their service has no other process of the colour. The abort of
+// a plan only warns of a service that the release has not changed.
 func checkVersionsAfterAbort(op *operation.Operation, color sdk.Color) error {
-	var unused, serving []fleet.Blocker
+	var unused, patched, serving []fleet.Blocker
 	op.Roster.WithLock(func(r *roster.Roster) {
 		for _, b := range fleet.SortBlockers(r.WrongVersionBlockers(op.Doc.Channel, color)) {
-			if r.HasExpectedVersion(op.Doc.Channel, b.Service, color) {
+			isUnchanged := op.Doc.Versions.Blue[b.Service] == op.Doc.Versions.Green[b.Service]
+			switch {
+			case r.HasExpectedVersion(op.Doc.Channel, b.Service, color):
 				unused = append(unused, b)
-			} else {
+			case isUnchanged && op.Settings.ProtectsUsers():
+				patched = append(patched, b)
+			default:
 				serving = append(serving, b)
 			}
 		}
 	})
 	if len(unused) > 0 {
 		op.Warn("stop these processes; they get no calls, but still handle messages and run jobs: " + fleet.Summarize(unused))
+	}
+	if len(patched) > 0 {
+		op.Warn("these processes serve with a version that the release has not deployed: " + fleet.Summarize(patched))
 	}
 	if len(serving) > 0 {
 		return fmt.Errorf("channel %s: colour %s was aborted, but requests do not reach the old code: %s; deploy the old version to these processes, or accept their version with --mixed-versions",

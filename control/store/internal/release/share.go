@@ -102,6 +102,9 @@ func prepareFirstShare(ctx context.Context, op *operation.Operation, next *sdk.C
 		if op.Doc.Share.Of(c) > 0 || next.Share.Of(c) == 0 {
 			continue
 		}
+		if op.Settings.ProtectsUsers() && op.Doc.Stage.Of(c) > sdk.Registered { // it has had a share, so callers know it
+			continue
+		}
 		if err := op.AwaitConverged(ctx); err != nil {
 			return err
 		}

@@ -47,7 +47,11 @@ func SetColorToZero(ctx context.Context, s *storage.Client, channel string, colo
 // publishZero publishes an emergency stop, which withdraws the colour. It does not fence off a runner that
 // is already taking the colour out.
 func publishZero(ctx context.Context, op *operation.Operation, next *sdk.Channel, color sdk.Color) error {
-	if err := precondition.RefuseIfColorIsDown(ctx, op, color.Other()); err != nil {
+	down, err := precondition.FindDownServices(ctx, op, color.Other())
+	if err != nil {
+		return err
+	}
+	if err := precondition.RefuseDownServices(op, down); err != nil {
 		return err
 	}
 	if op.Doc.IsWithdrawn(color) && op.Settings.Fence == 0 {

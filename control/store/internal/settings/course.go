@@ -15,6 +15,10 @@ type Course struct {
 	IgnoresMissing bool
 	// DefersMissing means that such a process does not delay a share for the old code. Later steps wait for it.
 	DefersMissing bool
+	// MayCross is set while traffic moves to protect users. Wrong versions and the faults of the colour that loses
+	// traffic then delay no share. It selects the services that may be down on the colour that gains traffic: their
+	// calls use the other colour, unless the channel forbids that.
+	MayCross func(service string) bool
 	// Trial is [sdk.Release.Trial].
 	Trial sdk.Color
 	// Ramps selects the entries of [sdk.Channel.WorkRamp]; nil: none.
@@ -70,3 +74,6 @@ func SetWaived(ch *sdk.Channel, isWaived func(service string, color sdk.Color) b
 		ch.Waived = &waived
 	}
 }
+
+// ProtectsUsers reports whether the operations move traffic away from harm. See [Course.MayCross].
+func (s *Settings) ProtectsUsers() bool { return s.Course != nil && s.Course.MayCross != nil }

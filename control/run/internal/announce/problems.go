@@ -1,0 +1,63 @@
+package announce
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/control/internal/fleet"
+	"github.com/bluegreen-go/bluegreen/control/internal/outbound"
+	"github.com/bluegreen-go/bluegreen/control/plan"
+	"github.com/bluegreen-go/bluegreen/control/run/internal/record"
+	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/control/timeline"
+)
+
+// FailedMove tells people that the share of the response could not be published. It may be called concurrently.
+func (n *Notifier) FailedMove(rec *record.Record, cause error) {
+	share, _ := rec.Watch().AddedShare()
+	what := fmt.Sprintf("the runner could not move the traffic to blue=%d green=%d", share.Blue, share.Green)
+	if n.isDue(what) {
+		n.notifyProblem(rec, what+": "+outbound.RedactURLs(cause.Error()), "remove the cause now, because the gate cannot protect users")
+	}
+}
+
+// Faults tells people of new faults on the colour with the old code, while an abort would need that colour.
+func (n *Notifier) Faults(rec *record.Record, faults []store.Blocker) {
+	if phase := rec.Step().Phase; phase != plan.Ramping && phase != plan.Verifying {
+		return
+	}
+	var fresh []store.Blocker
+	for _, f := range faults {
+		if f.Color != rec.First() && n.recordFault(f) {
+			fresh = append(fresh, f)
+		}
+	}
+	if len(fresh) > 0 && rec.State.Status != record.Holding { // a hold fails, and that message names the faults
+		n.notifyProblem(rec, "the way back to the old code has a problem: "+fleet.Summarize(fresh), "start these processes with the expected version and configuration")
+	}
+}
+
+// recordFault reports whether a fault is new. The faults of a crash loop count as one.
+func (n *Notifier) recordFault(f store.Blocker) (isNew bool) {
+	if n.faultSeenAt == nil {
+		n.faultSeenAt = map[store.Blocker]time.Time{}
+	}
+	key := store.Blocker{Kind: f.Kind, Service: f.Service, Color: f.Color}
+	isNew = time.Since(n.faultSeenAt[key]) >= reminderInterval
+	n.faultSeenAt[key] = time.Now()
+	return isNew
+}
+
+func (n *Notifier) notifyProblem(rec *record.Record, problem, advice string) {
+	n.client.Log.Warn("release: "+problem+"; "+advice, "channel", rec.Channel)
+	if n.sender == nil {
+		return
+	}
+	c := record.Change{Revision: rec.Revision, At: time.Now().UTC(), By: n.client.Author, Input: inputNotice, Why: problem, Step: rec.Step().String(), Status: rec.State.Status}
+	for _, m := range newNotifications(rec, c, "") {
+		m.ID += fmt.Sprintf("/problem-%d", c.At.UnixMilli())
+		m.Actor = string(timeline.Runner)
+		m.Next = advice
+		n.sender.Send(m)
+	}
+}
