@@ -162,6 +162,17 @@ func (r *responder) isHarmOnBothColors() bool {
 	return r.harm != nil && r.harms.Blue != nil && r.harms.Green != nil
 }
 
+// lacksOldCode reports whether the harmed service runs only on the new code, which then answers the requests of both colours.
+func (r *responder) lacksOldCode() bool {
+	first := r.seen.Plan.First
+	runsOn := func(color sdk.Color) bool {
+		return slices.ContainsFunc(r.seen.Reports, func(p sdk.Report) bool {
+			return p.Identity.Service == r.harms.Of(first).Usual.Service && p.Identity.Color == color
+		})
+	}
+	return r.seen.Phase >= Ramp && runsOn(first) && !runsOn(first.Other())
+}
+
 // harmBlocksStep reports whether the share must not rise while users fare worse. In the ramp and while the second
 // colour returns, a higher share relieves a colour that suffers alone.
 func (r *responder) harmBlocksStep() bool {

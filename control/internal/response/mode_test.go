@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -100,6 +101,10 @@ func sparing(color sdk.Color) Hold {
 func byHand(_ *State, o *Observation)       { o.IsByHand = true }
 func endsApproach(s *State, _ *Observation) { s.Approach.HasBegun = true }
 
+func withoutGreen(_ *State, o *Observation) {
+	o.Reports = slices.DeleteFunc(o.Reports, func(r sdk.Report) bool { return r.Identity.Color == sdk.Green })
+}
+
 // transitions has each change of the mode, and the cases in which a mode must stay.
 var transitions = []struct {
 	when  string
@@ -131,6 +136,7 @@ var transitions = []struct {
 	{"users recover", scene{phase: FullLoad, blue: 85, hold: comparison}, Resuming, Store, 100},
 	{"users fare worse", scene{phase: FullLoad, blue: 85, fails: failing(0.25, 1), hold: comparison}, Resuming, Store, 100},
 	{"both suffer", scene{phase: FullLoad, blue: 85, fails: failing(1, 1), hold: comparison}, Experimenting, Store, 50},
+	{"only the new code of the service runs", scene{phase: FullLoad, blue: 85, fails: failing(1, 1), hold: comparison, edit: withoutGreen}, Experimenting, Stay, 85},
 	{"the load test begins again", scene{phase: FirstDrain, blue: 50, hold: restoration, edit: endsApproach}, Approaching, Store, 40},
 	{"a half is too small", scene{phase: FirstDrain, blue: 50, hold: restoration, edit: func(s *State, _ *Observation) { s.Attempts.ExpectsRelapse = true }}, Stopping, FailGate, -1},
 	{"the witness does worse", scene{phase: FullLoad, blue: 50, fails: failing(0.25, 1), hold: oldWitness, moment: Asking}, Dismissing, Store, 100},

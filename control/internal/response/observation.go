@@ -40,7 +40,7 @@ type Observation struct {
 	// not its absence.
 	AwaitsReports bool
 	Counts        baseline.Counts
-	Reports       []sdk.Report // only for the names of processes
+	Reports       []sdk.Report // only for the identities of processes
 	// Verdict is nil while the colours are not compared.
 	Verdict *Verdict
 }

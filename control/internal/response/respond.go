@@ -148,7 +148,7 @@ func (r *responder) has(f Finding) bool {
 	case FirstSuffersAlone:
 		return r.firstSuffersAlone()
 	case BothSuffer:
-		return r.hasLastingHarm() && r.isHarmOnBothColors()
+		return r.hasLastingHarm() && r.isHarmOnBothColors() && !r.lacksOldCode()
 	}
 	return r.hasLastingHarm()
 }

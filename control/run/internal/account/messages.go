@@ -103,7 +103,7 @@ var (
 	nextRun              = message.Declare("timeline.next.run", "no process runs the release; this one continues and watches it")
 	nextThenRun          = message.Declare("timeline.next.then-run", "no process runs the release, so follow it with: bluegreen run %s")
 	nextAfterAbort       = message.Declare("timeline.next.aborted", "only half of the processes serve; a rollback brings %s back with the old code")
-	nextInBlockedAbort   = message.Declare("timeline.next.blocked-abort", "the abort is blocked; a rollback also deploys the old code where it is missing")
+	nextInBlockedAbort   = message.Declare("timeline.next.blocked-abort", "the abort is blocked, and continues if you remove the cause; a rollback deploys the old code where it is missing, and the new code serves meanwhile")
 	nextResume           = message.Declare("timeline.next.resume", "the release stays at this share until you resume it")
 	nextDeployByHand     = message.Declare("timeline.next.deploy", "first deploy %s to %s yourself")
 	nextConfirm          = message.Declare("timeline.next.confirm", "the plan asks you to check the services first")
