@@ -75,3 +75,32 @@ func TestHandlerCountsAsWorkAfterLeave(t *testing.T) {
 		s.shutDown(s.clients[sdk.Green], s.clients[sdk.Blue])
 	})
 }
+
+// failingDriver cannot join any group.
+type failingDriver struct {
+	Driver
+	missingTopics []string
+}
+
+func (failingDriver) Join(context.Context, string, Judge) (Member, error) {
+	return nil, errors.New("no broker")
+}
+func (d failingDriver) Describe() Subscriber { return Subscriber{MissingTopics: d.missingTopics} }
+
+func TestGroupWithoutAnyTopicBlocksNoStep(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSubscriberCluster(t, idleChannel("a", "stock"))
+		client, driver := s.client(sdk.Blue), failingDriver{&fakeDriver{broker: &fakeBroker{}}, []string{"late"}}
+		for want, topics := range [][]string{{"late"}, {"late", "orders"}} {
+			r := Run(client, Follow(client), "stock", topics, driver)
+			synctest.Wait()
+			if got := r.blockers(client.Rules().Channel("a")); len(got) != want {
+				t.Errorf("%q: got the blockers %q, want %d", topics, got, want)
+			}
+			if got := r.inventory().Groups["stock"].Topics; !got["late"].IsMissing || got["orders"].IsMissing {
+				t.Errorf("got %+v, want only the topic late as missing", got)
+			}
+		}
+		s.shutDown(client)
+	})
+}

@@ -310,11 +310,12 @@ func (r *Runner) blockers(ch *sdk.Channel) (blind []string) {
 		return nil
 	}
 	blind = r.follower.blockers()
+	hasNothingToRead := r.lacksAllTopics()
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, p := range r.groups {
 		switch joined, wants := p.member != nil, r.mustJoinGroup(p); {
-		case wants && r.skipsCatchUp.Load():
+		case wants && (r.skipsCatchUp.Load() || hasNothingToRead):
 		case wants && (!joined || p.inTransition):
 			blind = append(blind, wiretext.Format(wiretext.GroupNotJoined, p.name))
 		case wants && r.isCatchingUp(p.member):

@@ -1,6 +1,8 @@
 package mq
 
 import (
+	"slices"
+
 	"github.com/bluegreen-go/bluegreen/internal/inventory"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -32,6 +34,9 @@ type Subscriber struct {
 	// Queues has the number of queues of each topic, as far as it is known. It is nil unless the members divide their queues as
 	// [sdk.WorkRamp] says. It is reported in another section.
 	Queues map[string]int `json:"-"`
+	// MissingTopics lists the topics that have not existed since the process subscribed to them. It is reported in
+	// another section.
+	MissingTopics []string `json:"-"`
 	// UsesProxy means that the members use the gRPC protocol of RocketMQ 5.
 	UsesProxy bool `json:"proxy,omitempty"`
 }
@@ -89,6 +94,12 @@ func (r *Runner) mode() Mode {
 	return ""
 }
 
+// lacksAllTopics reports whether no topic exists yet. The process then has no broker at which it could join a group.
+func (r *Runner) lacksAllTopics() bool {
+	d, ok := r.driver.(Describer)
+	return ok && len(d.Describe().MissingTopics) == len(r.topics())
+}
+
 // inventory returns the subscriptions of the runner, for the comparison of the colours.
 func (r *Runner) inventory() inventory.Inventory {
 	topics := r.topics()
@@ -102,6 +113,7 @@ func (r *Runner) inventory() inventory.Inventory {
 	g := inventory.Group{IsBroadcast: r.isBroadcasting, DividesQueues: described.Queues != nil, Topics: map[string]inventory.Subscription{}}
 	for _, topic := range topics {
 		sub := inventory.Subscription{HasColors: r.follower.History().IsOpen(Subscription{r.group, topic}), Queues: described.Queues[topic]}
+		sub.IsMissing = slices.Contains(described.MissingTopics, topic)
 		if s, ok := described.Selectors[topic]; ok {
 			sub.Selector = inventory.NewSelector(s.Expression, s.IsSQL)
 		}

@@ -50,6 +50,11 @@ func (f *Forecast) addWork(p *plan.Plan, e Estate) {
 			f.Risks = append(f.Risks, newRisk("messages", riskNotMigrated.New(w.Name, w.Service), remedyMigrateByHand.New()))
 		}
 	}
+	for _, m := range difference.MissingTopics(e.Reports) {
+		if text, remedy := m.Messages(); e.Channel.Has(m.Service) {
+			f.Risks = append(f.Risks, newRisk("messages", text, remedy))
+		}
+	}
 	checkNames := func(field, kind string, names []string) {
 		for _, name := range names {
 			if !slices.ContainsFunc(all, func(w difference.Work) bool {

@@ -46,3 +46,25 @@ func TestWorkOfTheNewCode(t *testing.T) {
 		t.Errorf("the rules get %+v, want %+v", got, want)
 	}
 }
+
+func TestMissingTopicIsARiskAndADifference(t *testing.T) {
+	p, err := plan.Parse(`{apiVersion: bluegreen/v1, channel: shop, release: r, first: blue, deploy: {command: x}}`)
+	if err != nil {
+		t.Fatal(err)
+	}
+	e := Estate{Channel: newIdleChannel(p, []string{"order"})}
+	for _, c := range sdk.Colors {
+		section := fmt.Appendf(nil, `{"groups": {"audit": {"topics": {"both": {"missing": true}, "one": {"missing": %t}}}}}`, c == sdk.Blue)
+		e.Reports = append(e.Reports, sdk.Report{Identity: sdk.Identity{Service: "order", Color: c}, Sections: map[string][]json.RawMessage{inventory.Section: {section}}})
+	}
+	f, err := Look(p, e)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := fmt.Sprint(f.Risks); strings.Count(got, "which does not exist") != 2 {
+		t.Errorf("got %s, want each topic once", got)
+	}
+	if got, want := difference.Join(difference.Compare(e.Channel, e.Reports, nil).List(sdk.Blue), "; "), "order: missing topic one in group audit"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

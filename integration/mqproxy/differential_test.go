@@ -57,9 +57,7 @@ func testDriverBehavesLikeSimpleConsumer(t *testing.T, s *rocketmq.Server) {
 				c.startProcess()
 				c.compareDeliveries()
 				c.compareOrder()
-				if c.start(c.name, map[string]*v2.FilterExpression{c.name + "-tags": allMessages, "typo": allMessages}, nil) == nil {
-					t.Error("got no error at the start for a topic that does not exist")
-				}
+				c.checkLateTopic()
 			})
 		})
 	}
@@ -151,6 +149,29 @@ func (c *comparison) compareOrder() {
 		return n != 2
 	})
 	c.expect(c.t, "1: m0", "2: m1", "3: m1", "4: m2")
+}
+
+// checkLateTopic covers the one difference: the client refuses a missing topic, and a driver reads all of it later.
+func (c *comparison) checkLateTopic() {
+	name := c.name + "-late"
+	c.createSubscription(name, name+"-other", false)
+	err := c.start(name, map[string]*v2.FilterExpression{name: allMessages, name + "-other": allMessages}, func(d delivery) bool {
+		c.add("%s", d.body)
+		return true
+	})
+	if (err != nil) != c.isPlain {
+		c.t.Fatalf("got %v for a missing topic, want an error only from the client", err)
+	}
+	if c.isPlain {
+		return
+	}
+	storeMessage(c.t, c.server, name+"-other", "other")
+	c.expect(c.t, "other")
+	mustSucceed(c.t, c.server.CreateTopic(c.t.Context(), name, 1))
+	for i := range 3 {
+		storeMessage(c.t, c.server, name, fmt.Sprint("m", i))
+	}
+	c.expect(c.t, "m0", "m1", "m2")
 }
 
 // mustStart retries, because the client waits only three seconds for the first answer.

@@ -49,6 +49,8 @@ type Subscription struct {
 	HasColors bool `json:"colors,omitempty"`
 	// Queues is the number of the topic's queues; 0: unknown.
 	Queues int `json:"queues,omitempty"`
+	// IsMissing means that the topic has not existed since the process subscribed to it.
+	IsMissing bool `json:"missing,omitempty"`
 }
 
 // Part returns the function for an sdk.SectionFunc that reports the result of current.

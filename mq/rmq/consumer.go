@@ -78,8 +78,9 @@ func (c *Consumer) errShutDown() error {
 // wait until the groups are joined; see [Consumer.Ready]. As in the client, a second call does
 // nothing.
 //
-// Like the client's, Start returns an error if a topic does not exist, if no name server answers, or if the
-// process already has a consumer with the same group and instance name. The consumer is then shut down.
+// Unlike the client, the consumer waits in the background for missing topics and unavailable name servers.
+// Start returns an error for an invalid group name, or if the process has a consumer with the same group and
+// instance name but other subscriptions. The consumer is then shut down.
 func (c *Consumer) Start() error {
 	c.mu.Lock()
 	defer c.mu.Unlock()

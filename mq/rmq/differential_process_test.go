@@ -125,12 +125,7 @@ func startErrorScenario(word string, topics []string, opts ...consumer.Option) f
 var withRefunds = []rocketmq.Option{rocketmq.WithTopic("refunds", 1)}
 
 var processScenarios = []scenario{
-	{name: "missing topic", want: "refused; usable: false", run: startErrorScenario("typo", []string{"orders", "typo"})},
 	{name: "invalid group", want: "refused; usable: false", run: startErrorScenario("my stock", []string{"orders"}, consumer.WithGroupName("my stock"))},
-	{name: "name server fails", want: "refused; usable: false", run: func(r *scenarioRun) string {
-		r.server.RefuseRequests(rocketmq.Route, -1, rocketmq.SystemError)
-		return startErrorScenario("orders", []string{"orders"})(r)
-	}},
 	{name: "one group twice in a process", server: withRefunds, want: "refused: true; m0", run: func(r *scenarioRun) string {
 		p, h := r.newProcess(), r.recordingHandler(nil)
 		must(r.t, r.tryStart(r.subscribe(r.createConsumerIn(p), h, "orders")))
@@ -220,7 +215,7 @@ func (r *scenarioRun) recordBatchSizes(n int64) string {
 	return r.awaitRecords(1)
 }
 
-// Run refuses a missing topic. If the name servers cannot say so at the start, the driver reads its other topics.
+// A missing topic stops neither the other topics nor the reading of their backlog.
 func TestRunWithMissingTopic(t *testing.T) {
 	t.Parallel()
 	r, tracer := newScenarioRun(t), newTracer(t, "mail")
@@ -230,15 +225,9 @@ func TestRunWithMissingTopic(t *testing.T) {
 	for _, topic := range []string{"typo", "orders"} {
 		must(t, d.Subscribe(topic, consumer.MessageSelector{}, r.recordingHandler(nil)))
 	}
-	history := mq.Follow(tracer.Client())
-	if _, err := d.Run(history); err == nil || !strings.Contains(err.Error(), "typo") {
-		t.Fatalf("got %v, want an error that names the topic", err)
-	}
-	var lookups atomic.Int32 // of this topic only: the producer refreshes its own routes in the background
-	r.server.Control(rocketmq.Route, func(req rocketmq.Request) rocketmq.Verdict {
-		return rocketmq.Verdict{Refuse: req.Fields["topic"] == "typo" && lookups.Add(1) <= 2, Code: rocketmq.SystemBusy}
-	})
-	_, err = d.Run(history)
+	_, err = d.Run(mq.Follow(tracer.Client()))
 	must(t, err)
 	r.awaitRecords(1)
+	_, err = d.Backlog(t.Context(), "stock")
+	must(t, err)
 }

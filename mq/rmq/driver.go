@@ -18,6 +18,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/mq/internal/clientid"
+	"github.com/bluegreen-go/bluegreen/mq/internal/latetopic"
 	"github.com/bluegreen-go/bluegreen/mq/rmq/internal/pullloop"
 	"github.com/bluegreen-go/bluegreen/mq/rmq/internal/workaround"
 )
@@ -83,6 +84,7 @@ type Driver struct {
 	connOptions   remoting.Options
 	cluster       *remoting.Cluster
 	routes        knownRoutes
+	lateTopics    *latetopic.Tracker
 	offsets       *pullloop.Offsets // nil unless it is broadcasting
 	handlerSlots  pullloop.HandlerSlots
 	instanceNames *clientid.InstanceNamer
@@ -146,6 +148,7 @@ func (m *Messages) Driver(c Config) (*Driver, error) {
 	d.SetCredentials(d.config.Credentials)
 	d.connOptions = remoting.Options{Credentials: &d.account, TLS: set.tls}
 	d.cluster = remoting.NewCluster(d.config.NameServers, d.connOptions)
+	d.lateTopics = latetopic.New(client, d.config.Group)
 	d.routes.byTopic = map[string]*remoting.Route{}
 	d.ctx, d.cancel = context.WithCancel(context.Background())
 	return d, nil

@@ -41,3 +41,6 @@ func (c *Consumer) CountQueues(topic string) (n int) {
 	}
 	return n
 }
+
+// MissingTopics returns the topics that the consumer reports as missing.
+func (c *Consumer) MissingTopics() []string { return c.driver.Describe().MissingTopics }

@@ -48,7 +48,7 @@ func (d *Driver) startMember(group string, subs []subscription, brokers []remoti
 		Group: group, ClientID: m.id, Brokers: brokers, Connection: d.connOptions, LookupRoute: d.route, AllocateQueues: m.allocateQueues,
 		UsesQueueLocks: !set.isBroadcasting && (d.config.QueueLock || set.isOrdered), IsOrdered: set.isOrdered, LocalOffsets: d.offsets, Limits: set.limits, SharedSlots: &d.handlerSlots,
 		OwnsMessage: m.ownsMessage, AppendBatchKey: m.appendBatchKey, ResumeSignal: m.resumeSignal, Handle: m.handle, WorkContext: m.workCtx, Log: d.log, Timings: d.timings,
-		IsOnTrial: m.isOnTrial, OnDeadLetter: m.handlerCalls.CountDeadLetter, OnReferralHandled: m.countReferral,
+		IsOnTrial: m.isOnTrial, OnDeadLetter: m.handlerCalls.CountDeadLetter, OnReferralHandled: m.countReferral, LateTopicStart: d.lateTopics.StartTime,
 	}
 	if d.usesFilter() {
 		c.BrokerFilter, c.OnFilterRefused = m.filter, d.logNoBrokerFilter

@@ -3,6 +3,7 @@ package rmq
 import (
 	"context"
 	"errors"
+	"strings"
 	"sync"
 	"time"
 
@@ -31,6 +32,11 @@ func (d *Driver) route(ctx context.Context, topic string) (*remoting.Route, erro
 		return last, nil
 	}
 	route, err := d.cluster.Route(ctx, topic)
+	if err == nil {
+		d.lateTopics.MarkFound(topic)
+	} else if errors.Is(err, remoting.ErrNoTopic) && !strings.HasPrefix(topic, remoting.RetryPrefix) {
+		d.lateTopics.MarkMissing(topic)
+	}
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	switch {

@@ -2,7 +2,6 @@ package rmq
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"time"
 
@@ -17,12 +16,10 @@ const resolveInterval = 30 * time.Second
 
 // Run joins the groups of the driver's subscriptions by the traffic rules and the history, see
 // [mq.Run]. It closes the driver when the client shuts down. Add subscriptions before; Run returns
-// an error if there are none, if a topic does not exist, or if the driver already runs. If no name
-// server answers, the driver keeps trying in the background.
+// an error if there are none, or if the driver already runs. The driver waits in the background
+// for missing topics and unavailable name servers.
 func (d *Driver) Run(history *mq.Follower, opts ...mq.RunnerOption) (*mq.Runner, error) {
-	switch err := d.checkTopics(); {
-	case errors.Is(err, remoting.ErrNoTopic):
-		return nil, fmt.Errorf("run group %s: %w", d.config.Group, err)
+	switch {
 	case len(d.Topics()) == 0:
 		return nil, fmt.Errorf("group %s has no subscription; call Subscribe before Run", d.config.Group)
 	case !d.follower.CompareAndSwap(nil, history):

@@ -23,6 +23,9 @@ func (d *Driver) storeStartOffsets(ctx context.Context, group string) error {
 		if err != nil {
 			continue // the topic is optional, or the join has failed before
 		}
+		if _, isLate := d.lateTopics.StartTime(topic); isLate {
+			continue // it is read from its first message
+		}
 		for _, q := range route.Queues {
 			_, isStored, err := d.cluster.StartOffset(ctx, group, q)
 			if err != nil || isStored {

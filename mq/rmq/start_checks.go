@@ -1,8 +1,8 @@
 package rmq
 
 import (
-	"errors"
 	"fmt"
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -23,34 +23,15 @@ func (c *Consumer) key() consumerKey {
 	return consumerKey{d.config.Group, d.settings.instanceName, d.settings.unitName, strings.Join(slices.Sorted(slices.Values(d.config.NameServers)), ";")}
 }
 
-// register adds the consumer to its process. It returns an error in the cases in which the client's Start does.
+// register adds the consumer to its process. It returns an error if the consumer could never read all its messages.
 func (c *Consumer) register() error {
 	if !groupNamePattern.MatchString(c.driver.config.Group) {
 		return fmt.Errorf("%w; use only letters, digits and the characters %%|_-, and at most %d of them", remoting.ErrGroupName, remoting.MaxGroupName)
 	}
-	if err := c.driver.checkTopics(); err != nil {
-		return err
-	}
-	if _, exists := c.process.consumers.LoadOrStore(c.key(), c); exists {
+	// Members with different subscriptions would take queues from each other, and not read them.
+	first, _ := c.process.consumers.LoadOrStore(c.key(), c)
+	if !maps.Equal(first.(*Consumer).driver.Describe().Selectors, c.driver.Describe().Selectors) {
 		return fmt.Errorf("%w in this process; subscribe to all topics with one consumer, or use another group", clienterrors.ErrCreated)
-	}
-	return nil
-}
-
-// checkTopics returns an error if a topic has no route. The error wraps [remoting.ErrNoTopic] if the name servers
-// answer that the topic does not exist.
-func (d *Driver) checkTopics() error {
-	for _, topic := range d.Topics() {
-		_, err := d.route(d.ctx, topic)
-		if err != nil { // the client waits twice as long as one request, and a broker may just be registering
-			_, err = d.route(d.ctx, topic)
-		}
-		if errors.Is(err, remoting.ErrNoTopic) {
-			return fmt.Errorf("%w; create the topic, or check its name and its brokers", err)
-		}
-		if err != nil {
-			return err
-		}
 	}
 	return nil
 }

@@ -50,6 +50,9 @@ func (d *Driver) Describe() mq.Subscriber {
 	s := mq.Subscriber{Group: d.config.Group, Brokers: d.cluster.BrokerNames(), Selectors: map[string]mq.Selector{}, Queues: d.routes.queueCounts()}
 	d.mu.Lock()
 	for _, sub := range d.subscriptions {
+		if d.lateTopics.IsMissing(sub.topic) {
+			s.MissingTopics = append(s.MissingTopics, sub.topic)
+		}
 		s.Selectors[sub.topic] = mq.Selector{Expression: sub.selector.Expression, IsSQL: sub.selector.Type == consumer.SQL92}
 	}
 	d.mu.Unlock()
@@ -79,7 +82,7 @@ func (d *Driver) Members(ctx context.Context, group string) (members []sdk.Calle
 // Backlog implements [mq.Driver]. For a broadcasting consumer, it is that of this process.
 func (d *Driver) Backlog(ctx context.Context, group string) (sum int64, err error) {
 	if !d.settings.isBroadcasting {
-		return d.cluster.Backlog(ctx, group, append(d.Topics(), remoting.RetryTopic(group))...)
+		return d.cluster.Backlog(ctx, group, append(slices.DeleteFunc(d.Topics(), d.lateTopics.IsMissing), remoting.RetryTopic(group))...)
 	}
 	for _, n := range d.backlogByTopic() {
 		sum += n

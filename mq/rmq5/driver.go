@@ -21,6 +21,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/mq/internal/clientid"
+	"github.com/bluegreen-go/bluegreen/mq/internal/latetopic"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -79,6 +80,7 @@ type Driver struct {
 	remoting       *remoting.Cluster
 	backlogCluster *remoting.Cluster // for the backlog and new groups; may be the same as remoting
 	instanceNames  *clientid.InstanceNamer
+	lateTopics     *latetopic.Tracker
 	log            *slog.Logger
 	handlerSlots   chan struct{} // contains one element for each message that a member judges or handles
 
@@ -130,6 +132,7 @@ func (m *Messages) Driver(c Config) (*Driver, error) {
 	d := &Driver{
 		messages: m, config: c, endpoints: endpoints, log: client.Logger(), instanceNames: clientid.New(client.Identity()),
 		proxies: &proxyPool{config: c, conns: map[string]*grpc.ClientConn{}}, handlerSlots: make(chan struct{}, c.Handlers),
+		lateTopics: latetopic.New(client, c.Group),
 	}
 	d.SetCredentials(c.Credentials)
 	connection := remoting.Options{Credentials: &d.proxies.account, Namespace: c.Namespace}
@@ -194,12 +197,9 @@ func (d *Driver) freezeSubscriptions() []subscription {
 
 // Run joins the groups of the driver's subscriptions by the traffic rules and the history, see
 // [mq.Run]. It closes the driver when the client shuts down. Add subscriptions before; Run returns
-// an error if there are none, if a topic does not exist, or if the driver already runs. If no proxy
-// answers, the driver keeps trying in the background.
+// an error if there are none, or if the driver already runs. The driver waits in the background
+// for missing topics and unavailable proxies.
 func (d *Driver) Run(history *mq.Follower, opts ...mq.RunnerOption) (*mq.Runner, error) {
-	if err := d.checkTopics(); err != nil {
-		return nil, fmt.Errorf("run group %s: %w; create the topic, or check its name and its brokers", d.config.Group, err)
-	}
 	topics, err := d.markRunning(history)
 	if err != nil {
 		return nil, fmt.Errorf("run group %s: %w", d.config.Group, err)

@@ -25,9 +25,13 @@ func (d *Driver) queryBrokers(ctx context.Context, topic string) (brokers []*v2.
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	answer, err := checkStatus(proxy.QueryRoute(ctx, &v2.QueryRouteRequest{Topic: d.resource(topic), Endpoints: d.endpoints}))
+	if isRefusal(err, v2.Code_TOPIC_NOT_FOUND) {
+		d.lateTopics.MarkMissing(topic)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("failed to get the route of topic %s: %w", topic, err)
 	}
+	d.lateTopics.MarkFound(topic)
 	for _, q := range answer.GetMessageQueues() {
 		readable := q.GetPermission() == v2.Permission_READ || q.GetPermission() == v2.Permission_READ_WRITE
 		if readable && !slices.ContainsFunc(brokers, func(b *v2.Broker) bool { return b.GetName() == q.GetBroker().GetName() }) {
@@ -37,26 +41,14 @@ func (d *Driver) queryBrokers(ctx context.Context, topic string) (brokers []*v2.
 	return brokers, nil
 }
 
-// checkTopics returns an error if a proxy answers that a topic does not exist.
-func (d *Driver) checkTopics() error {
-	d.mu.Lock()
-	subs := d.subscriptions
-	d.mu.Unlock()
-	ctx, cancel := context.WithTimeout(d.proxies.withClientID(context.Background(), "@"+d.instanceNames.Next()), callTimeout)
-	defer cancel()
-	for _, s := range subs {
-		if _, err := d.queryBrokers(ctx, s.topic); isRefusal(err, v2.Code_TOPIC_NOT_FOUND) {
-			return err
-		}
-	}
-	return nil
-}
-
 // Describe implements [mq.Describer].
 func (d *Driver) Describe() mq.Subscriber {
 	s := mq.Subscriber{Group: d.config.Group, Brokers: d.remoting.BrokerNames(), Selectors: map[string]mq.Selector{}, UsesProxy: true}
 	d.mu.Lock()
 	for _, sub := range d.subscriptions {
+		if d.lateTopics.IsMissing(sub.topic) {
+			s.MissingTopics = append(s.MissingTopics, sub.topic)
+		}
 		s.Selectors[sub.topic] = mq.Selector{Expression: sub.filter.GetExpression(), IsSQL: sub.filter.GetType() == v2.FilterType_SQL}
 	}
 	d.mu.Unlock()
@@ -90,10 +82,12 @@ func (d *Driver) readRoutes(ctx context.Context) (routes []*remoting.Route, err 
 	for _, s := range d.freezeSubscriptions() {
 		switch r, err := d.remoting.Route(ctx, s.topic); {
 		case errors.Is(err, remoting.ErrNoTopic):
+			d.lateTopics.MarkMissing(s.topic)
 			missing = err
 		case err != nil:
 			return nil, err
 		default:
+			d.lateTopics.MarkFound(s.topic)
 			routes = append(routes, r)
 		}
 	}
@@ -107,6 +101,9 @@ func (d *Driver) readRoutes(ctx context.Context) (routes []*remoting.Route, err 
 func (d *Driver) Backlog(ctx context.Context, group string) (int64, error) {
 	var topics []string
 	for _, s := range d.freezeSubscriptions() {
+		if d.lateTopics.IsMissing(s.topic) {
+			continue
+		}
 		topics = append(append(topics, s.topic), remoting.ProxyRetryTopics(group, s.topic)...)
 	}
 	n, err := d.backlogCluster.Backlog(ctx, group, topics...)

@@ -2,12 +2,13 @@ package rmq5_test
 
 import (
 	"context"
-	"strings"
+	"slices"
 	"sync/atomic"
 	"testing"
 
 	v2 "github.com/apache/rocketmq-clients/golang/v5/protocol/v2"
 
+	"github.com/bluegreen-go/bluegreen/devstack/rocketmq"
 	"github.com/bluegreen-go/bluegreen/internal/pause"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/mq/rmq5"
@@ -36,10 +37,36 @@ func TestGroupsShareTheHandlerLimit(t *testing.T) {
 	awaitCondition(t, "each group has handled both messages", func() bool { return handled.Load() == 6 })
 }
 
-func TestRunRefusesMissingTopic(t *testing.T) {
-	d := newDriver(t, startProxy(t, "stock"), rmq5.Config{}, new(callLog).handle)
+func TestMissingTopicDoesNotStopTheOthers(t *testing.T) {
+	p := startProxy(t, "stock")
+	var handled atomic.Bool
+	d := newDriver(t, p, rmq5.Config{}, func(context.Context, *v2.Message) error {
+		handled.Store(true)
+		return nil
+	})
 	must(t, d.Subscribe("typo", nil, new(callLog).handle))
-	if _, err := d.Run(mq.Follow(newBlueClient(t))); err == nil || !strings.Contains(err.Error(), "typo") {
-		t.Errorf("got %v, want an error that names the topic", err)
+	p.put("order", nil)
+	runner, err := d.Run(mq.Follow(newBlueClient(t)))
+	must(t, err)
+	awaitCondition(t, "the message is handled", handled.Load)
+	must(t, runner.Stop())
+	if got := d.Describe().MissingTopics; !slices.Equal(got, []string{"typo"}) {
+		t.Errorf("got the missing topics %q, want typo", got)
+	}
+}
+
+func TestLateTopicGetsItsStartOffsets(t *testing.T) {
+	p, broker := startProxy(t, "stock"), rocketmq.RunT(t, rocketmq.WithTopic("orders", 2), rocketmq.WithGroup("stock"))
+	d := newDriver(t, p, rmq5.Config{NameServers: broker.NameServerAddr()}, new(callLog).handle)
+	p.hidesTopic.Store(true)
+	if _, err := d.Join(t.Context(), "stock", ownsAllMessages); err == nil {
+		t.Fatal("got no error for a join without a topic")
+	}
+	p.hidesTopic.Store(false)
+	m, err := d.Join(t.Context(), "stock", ownsAllMessages)
+	must(t, err)
+	must(t, m.Leave(t.Context()))
+	if got := broker.Offsets("stock"); len(got) != 2 {
+		t.Errorf("got the offsets %v, want one for each queue", got)
 	}
 }

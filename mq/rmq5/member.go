@@ -154,6 +154,7 @@ func (m *member) startReceiver(ctx context.Context, at topicBroker, s subscripti
 	if err := l.checkGroup(ctx); err != nil {
 		return err
 	}
+	m.driver.prepareLateTopic(ctx, m.group, at)
 	l.receiveCtx, l.stop = context.WithCancel(m.receiveCtx)
 	m.receivers[at] = l
 	m.workers.Go(l.run)

@@ -6,6 +6,7 @@ import (
 	"net"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -28,6 +29,7 @@ type fakeProxy struct {
 	filters           []string      // filters of all requests
 	filterRefusalCode v2.Code       // code with which SQL filters are refused; 0: they are accepted
 	isFIFO            bool          // the groups have one queue, which waits while a message is delivered
+	hidesTopic        atomic.Bool   // the topic does not exist yet
 	hasDeadBroker     bool          // the route has another broker, whose requests fail
 	unansweredAcks    int           // number of confirmations that are not answered
 	stalledChecks     chan struct{} // receives an element for each check of a group; nil: they are answered
@@ -108,7 +110,7 @@ func (p *fakeProxy) countUnfinished(name string) int {
 }
 
 func (p *fakeProxy) QueryRoute(_ context.Context, r *v2.QueryRouteRequest) (*v2.QueryRouteResponse, error) {
-	if r.GetTopic().GetName() != "orders" {
+	if r.GetTopic().GetName() != "orders" || p.hidesTopic.Load() {
 		return &v2.QueryRouteResponse{Status: &v2.Status{Code: v2.Code_TOPIC_NOT_FOUND}}, nil
 	}
 	answer := &v2.QueryRouteResponse{Status: statusOK}
@@ -121,7 +123,7 @@ func (p *fakeProxy) QueryRoute(_ context.Context, r *v2.QueryRouteRequest) (*v2.
 	}
 	for id := range int32(2) {
 		answer.MessageQueues = append(answer.MessageQueues, &v2.MessageQueue{
-			Topic: r.GetTopic(), Id: id, Permission: v2.Permission_READ_WRITE, Broker: &v2.Broker{Name: "a", Endpoints: r.GetEndpoints()},
+			Topic: r.GetTopic(), Id: id, Permission: v2.Permission_READ_WRITE, Broker: &v2.Broker{Name: "broker-a", Endpoints: r.GetEndpoints()},
 		})
 	}
 	return answer, nil

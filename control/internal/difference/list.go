@@ -13,9 +13,10 @@ import (
 // Difference is one thing in which the new code differs from the old code.
 type Difference struct {
 	Service string `yaml:"service" json:"service"`
-	// Change is added, removed or changed. It is unknown if only one colour reports a selector.
+	// Change is added, removed or changed. It is unknown if only one colour reports a selector, and missing
+	// for a topic that does not exist.
 	Change string `yaml:"change" json:"change"`
-	// Kind is service, interface, method, group, subscription or job.
+	// Kind is service, interface, method, group, subscription, topic or job.
 	Kind string `yaml:"kind" json:"kind"`
 	Name string `yaml:"name" json:"name"`
 	// Old and New are the selectors of a subscription, or the schedules of a job.
@@ -56,12 +57,13 @@ const (
 	changeAdded    = "added"
 	changeRemoved  = "removed"
 	changeModified = "changed"
+	changeMissing  = "missing"
 	changeUnknown  = "unknown"
 )
 
 // List returns the differences of a colour from the other one, by service.
 func (c *Comparison) List(color sdk.Color) []Difference {
-	all := slices.Concat(c.diffServices(color), c.diffInterfaces(color), c.diffGroups(color), c.diffJobs(color))
+	all := slices.Concat(c.diffServices(color), c.diffInterfaces(color), c.diffGroups(color), c.diffMissingTopics(color), c.diffJobs(color))
 	slices.SortStableFunc(all, func(a, b Difference) int { return cmp.Compare(a.Service, b.Service) })
 	return all
 }

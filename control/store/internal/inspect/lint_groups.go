@@ -32,3 +32,12 @@ func lintUnattendedGroups(reports []sdk.Report) (findings []Finding) {
 	}
 	return findings
 }
+
+// lintMissingTopics returns a notice for each subscribed topic that does not exist. Its first message may create it.
+func lintMissingTopics(reports []sdk.Report) (findings []Finding) {
+	for _, m := range difference.MissingTopics(reports) {
+		text, remedy := m.Messages()
+		findings = append(findings, Finding{SeverityNotice, m.Service, text.String(), remedy.String()})
+	}
+	return findings
+}

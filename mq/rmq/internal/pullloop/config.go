@@ -27,6 +27,8 @@ type Config struct {
 	AllocateQueues func(queues []*primitive.MessageQueue, members []string) Allocation
 	// StartPosition is the start position in queues without an offset.
 	StartPosition StartPosition
+	// LateTopicStart returns the time that replaces [FromLastOffset] for a topic that was missing. It may be nil.
+	LateTopicStart func(topic string) (at time.Time, isLate bool)
 
 	// UsesQueueLocks makes the member read a queue only while it holds the broker's lock.
 	UsesQueueLocks bool

@@ -123,7 +123,7 @@ func (x *queueReader) readStartOffset() (begin int64, err error) {
 		return begin, err
 	}
 	retries := strings.HasPrefix(x.queue.Topic, remoting.RetryPrefix)
-	switch from := x.config.StartPosition; {
+	switch from := x.startPosition(); {
 	case from.Kind == FromFirstOffset, from.Kind == FromLastOffset && retries:
 		return 0, nil
 	case from.Kind == FromTimestamp && !retries:
@@ -135,6 +135,15 @@ func (x *queueReader) readStartOffset() (begin int64, err error) {
 		err = x.storeOffset(x.ctx, begin)
 	}
 	return begin, err
+}
+
+func (x *queueReader) startPosition() StartPosition {
+	if x.config.StartPosition.Kind == FromLastOffset && x.config.LateTopicStart != nil {
+		if at, isLate := x.config.LateTopicStart(x.queue.Topic); isLate {
+			return StartPosition{Kind: FromTimestamp, Timestamp: at}
+		}
+	}
+	return x.config.StartPosition
 }
 
 // storeOffset stores the offset of the queue, on the broker or locally.
