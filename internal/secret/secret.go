@@ -13,8 +13,8 @@ import (
 // mask stands for a removed secret.
 const mask = "…"
 
-// secretName matches the end of a name whose value is a secret.
-const secretName = `(?:password|passwd|passphrase|secret|token|credentials?|authorization|webhook(?:_url)?|(?:api|access|secret|private)-?key|_(?:key|key_base|pass|pwd|auth))`
+// nameEnding matches the end of a name whose value is a secret.
+const nameEnding = `(?:password|passwd|passphrase|secret|token|credentials?|authorization|webhook(?:_url)?|(?:api|access|secret|private)-?key|_(?:key|key_base|pass|pwd|auth))`
 
 // rules lists the forms of secrets. A pattern runs only on a text that contains its hint.
 var rules = []struct {
@@ -30,9 +30,9 @@ var rules = []struct {
 	// The robots of Slack and Feishu have their token in the path.
 	{"hook", regexp.MustCompile(`(hooks\.slack\.com/|/bot/v2/hook/)[\w/-]+`), "${1}" + mask},
 	// NAME=value in a query, a connection string or a command. $NAME only refers to a secret.
-	{"=", regexp.MustCompile(`(?i)(` + secretName + `=\\?["'])[^"'\\\s$,}][^"'\\\n]*`), "${1}" + mask},
-	{"=", regexp.MustCompile(`(?i)((?:` + secretName + `|[?&;](?:key|pwd|sig|sign|signature))=)(?:(?:basic|bearer) )?[^\s"'\\&;$](?:[^\s"'\\&;]*[^\s"'\\&;,:)}\]])?`), "${1}" + mask},
-	{`":`, regexp.MustCompile(`(?i)(` + secretName + `":\s*")(?:[^"\\\n]|\\.)+`), "${1}" + mask},
+	{"=", regexp.MustCompile(`(?i)(` + nameEnding + `=\\?["'])[^"'\\\s$,}][^"'\\\n]*`), "${1}" + mask},
+	{"=", regexp.MustCompile(`(?i)((?:` + nameEnding + `|[?&;](?:key|pwd|sig|sign|signature))=)(?:(?:basic|bearer) )?[^\s"'\\&;$](?:[^\s"'\\&;]*[^\s"'\\&;,:)}\]])?`), "${1}" + mask},
+	{`":`, regexp.MustCompile(`(?i)(` + nameEnding + `":\s*")(?:[^"\\\n]|\\.)+`), "${1}" + mask},
 	{"uthorization:", regexp.MustCompile(`(?i)(authorization: *(?:basic|bearer|token) +)[\w.~+/=-]+`), "${1}" + mask},
 }
 
@@ -64,7 +64,7 @@ func withoutEscapeCodes(text string) string {
 // occur in ordinary text.
 const minValueBytes = 6
 
-var secretVariable = regexp.MustCompile(`(?i)` + secretName + `(?:_|\d*$)`)
+var secretVariable = regexp.MustCompile(`(?i)` + nameEnding + `(?:_|\d*$)`)
 
 // locationVariable matches a name such as TOKEN_FILE, whose value only says where a secret is.
 var locationVariable = regexp.MustCompile(`(?i)_(?:file|path|dir|name|sock)$`)
