@@ -1,7 +1,6 @@
 package foresight
 
 import (
-	"slices"
 	"strings"
 
 	"github.com/bluegreen-go/bluegreen/control/internal/message"
@@ -30,9 +29,8 @@ func externalServiceRisks(p *plan.Plan, e Estate) (found []Risk) {
 		if text, remedy := s.Obstacle(e.Channel.Name); !text.IsZero() {
 			found = append(found, newRisk("channel", riskRefused.New(text), remedy))
 		}
-		isDeployed := !p.IsConfigOnly() && (len(p.Deploy.Services) == 0 || slices.Contains(p.Deploy.Services, s.Name))
 		switch {
-		case !isDeployed || s.LacksGuard:
+		case !p.Deploys(s.Name) || s.LacksGuard:
 		case len(s.ConsumerGroups) > 0:
 			found = append(found, newRisk("deploy", riskExternalConsumers.New(s.Name, strings.Join(s.ConsumerGroups, ", ")), remedyPauseByHook.New()))
 		case s.HasAllConsumers:

@@ -51,15 +51,9 @@ func editRisks(e Estate) (found []Risk) {
 
 // uncheckedCodeRisks returns the deployed services whose external instances hide their version or their restart.
 func uncheckedCodeRisks(p *plan.Plan, e Estate) (found []Risk) {
-	if p.IsConfigOnly() {
-		return nil
-	}
-	services, processes := p.Deploy.Services, fleet.ListProcesses(e.Reports)
-	if len(services) == 0 {
-		services = e.Channel.Services
-	}
-	for _, service := range services {
-		if text, remedy := fleet.DescribeUncheckedCode(service, processes); !text.IsZero() {
+	processes := fleet.ListProcesses(e.Reports)
+	for _, service := range slices.Concat(e.Channel.Services, slices.DeleteFunc(slices.Clone(p.Add), e.Channel.Has)) {
+		if text, remedy := fleet.DescribeUncheckedCode(service, processes); p.Deploys(service) && !text.IsZero() {
 			found = append(found, newRisk("deploy", text, remedy))
 		}
 	}

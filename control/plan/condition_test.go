@@ -14,7 +14,7 @@ var fieldsWithoutSideEffects = strings.Fields(`
 	apiVersion channel release note first add remove replicas jitter
 	drain.steps drain.hold drain.manual ramp.steps ramp.hold ramp.manual
 	balance.steps balance.hold balance.manual verify.manual verify.hold
-	deploy.manual deploy.services deploy.timeout deploy.version deploy.warm deploy.batches.sizes deploy.batches.alive
+	deploy.manual deploy.services deploy.timeout deploy.version deploy.versions deploy.warm deploy.batches.sizes deploy.batches.alive
 	messages.ramp messages.only messages.except messages.migrate jobs.ramp jobs.only jobs.except
 	deploy.controller.name deploy.controller.from deploy.controller.to
 	waits.timeout waits.clientTimeout waits.quiet waits.linger waits.abortLimit

@@ -62,6 +62,7 @@ func (p *Plan) IsConfigOnly() bool {
 func (p *Plan) validateDeployment(v *validationErrors) {
 	if d := p.Deploy; p.IsConfigOnly() {
 		describesCode := len(d.Services)+len(p.Add)+len(p.Remove) > 0 || d.Version != "" || d.Batches != nil
+		v.require(d.Versions == nil, "deploy.versions", "needs one of command, url and manual")
 		v.require(!describesCode, "deploy", "add, remove, services, version and batches need one of command, url and manual")
 	} else {
 		d.validate(v)

@@ -19,6 +19,10 @@ type Deploy struct {
 	Manual bool `yaml:"manual,omitempty" json:"manual,omitempty"`
 	// Controller is set in the plans that a controller writes for itself.
 	Controller *Controller `yaml:"controller,omitempty" json:"controller,omitempty"`
+	// Versions has the wanted version of each service that the release changes. All others keep their versions.
+	// A version names one build, so a working process that has it need not restart. Versions replaces Services
+	// and Version.
+	Versions map[string]string `yaml:"versions,omitempty" json:"versions,omitzero" input:"explicit"`
 	// Services lists the services that get new code; empty: all services of the channel. At the end
 	// of the deployment, all their processes must have been restarted.
 	Services []string `yaml:"services,omitempty" json:"services,omitempty" input:"name"`

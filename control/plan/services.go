@@ -2,8 +2,11 @@ package plan
 
 import (
 	"fmt"
+	"maps"
 	"regexp"
 	"slices"
+	"strings"
+	"unicode"
 )
 
 var serviceNamePattern = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._/:-]{0,127}$`)
@@ -25,4 +28,42 @@ func (p *Plan) validateServices(v *validationErrors) {
 	for i, service := range p.Deploy.Services {
 		v.require(!slices.Contains(p.Remove, service), fmt.Sprintf("deploy.services[%d]", i), "%s cannot get new code: the plan removes it", service)
 	}
+	if p.Deploy.Versions != nil {
+		p.validateVersions(v)
+	}
+}
+
+// maxVersionSize is the length of a version in bytes.
+const maxVersionSize = 256
+
+func (p *Plan) validateVersions(v *validationErrors) {
+	d := p.Deploy
+	v.require(len(d.Services) == 0, "deploy.services", "cannot be used with deploy.versions, which lists the services")
+	v.require(d.Version == "", "deploy.version", "cannot be used with deploy.versions, which has the version of each service")
+	v.require(d.Controller == nil, "deploy.versions", "cannot be used with deploy.controller")
+	for _, service := range slices.Sorted(maps.Keys(d.Versions)) {
+		field, version := "deploy.versions."+service, d.Versions[service]
+		isVisible := version == strings.TrimSpace(version) && !strings.ContainsFunc(version, func(r rune) bool { return !unicode.IsPrint(r) })
+		v.require(serviceNamePattern.MatchString(service), field, "bad service name %q (want %s)", service, serviceNamePattern)
+		v.require(version != "", field, "has no version; to leave the service unchanged, remove this entry")
+		v.require(isVisible, field, "version %.40q has a line break, an invisible character, or a space at an end", version)
+		v.require(len(version) <= maxVersionSize, field, "the version has %d bytes, at most %d are allowed", len(version), maxVersionSize)
+		v.require(!slices.Contains(p.Remove, service), field, "%s cannot get new code: the plan removes it", service)
+	}
+	for i, service := range p.Add {
+		_, isListed := d.Versions[service]
+		v.require(isListed, fmt.Sprintf("add[%d]", i), "%s needs a version in deploy.versions", service)
+	}
+}
+
+// Deploys reports whether the field deploy names a service, or applies to all services. A service that has its listed
+// version already is not deployed again.
+func (p *Plan) Deploys(service string) bool {
+	switch d := p.Deploy; {
+	case d.Versions != nil:
+		return d.Versions[service] != ""
+	case len(d.Services) > 0:
+		return slices.Contains(d.Services, service)
+	}
+	return !p.IsConfigOnly()
 }

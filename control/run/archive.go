@@ -3,6 +3,7 @@ package run
 import (
 	"cmp"
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"slices"
@@ -223,7 +224,7 @@ func (r *Runner) findAttempt(ctx context.Context, channel, name string, began ti
 	return nil, fmt.Errorf("channel %s: %w named %q among the last %d; \"bluegreen releases %[1]s\" lists them", channel, ErrNoRelease, name, maxKeptReleases)
 }
 
-// OlderPlanWarning returns a warning if a plan has the name or the deploy.version of an earlier release that
+// OlderPlanWarning returns a warning if a plan has the name or the versions of an earlier release that
 // a gate has aborted, or if it would replace a newer one. Otherwise it returns "".
 func (r *Runner) OlderPlanWarning(ctx context.Context, p *plan.Plan) (string, error) {
 	last, earlier, err := r.loadReleases(ctx, p.Channel)
@@ -234,7 +235,8 @@ func (r *Runner) OlderPlanWarning(ctx context.Context, p *plan.Plan) (string, er
 	code := codeName(p)
 	newest := archiveEntry{Summary: (*Record)(last).Summary(), Code: codeName(last.ParsedPlan()), Conviction: last.Conviction()}
 	for _, e := range slices.Insert(earlier, 0, newest) {
-		switch isSame := e.Release == p.Release || code != "" && e.Code == code; {
+		hasSameName := e.Release == p.Release && p.Deploy.Versions == nil // a hotfix may keep the name of its release
+		switch isSame := hasSameName || code != "" && e.Code == code; {
 		case isSame && e.Conviction != "" && newer == "":
 			return fmt.Sprintf("this plan repeats release %s, which was aborted: %s", e.Release, e.Conviction), nil
 		case isSame && e.Conviction != "":
@@ -252,6 +254,9 @@ func (r *Runner) OlderPlanWarning(ctx context.Context, p *plan.Plan) (string, er
 
 // codeName identifies the code of a plan across release names; "" if the plan names no version.
 func codeName(p *plan.Plan) string {
+	if len(p.Deploy.Versions) > 0 {
+		return fmt.Sprintf("versions %x", sha256.Sum256(fmt.Appendf(nil, "%q", p.Deploy.Versions))) // fmt sorts the keys
+	}
 	if p.Deploy.Version == "" {
 		return ""
 	}

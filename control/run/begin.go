@@ -112,6 +112,9 @@ func (r *Runner) storeNewRelease(ctx context.Context, b pendingRelease) (*record
 	if err := r.reader().RecordDownServices(ctx, rec, b.previousRelease, b.channelDoc.Channel); err != nil {
 		return nil, err
 	}
+	if err := r.recordVersions(ctx, b); err != nil {
+		return nil, err
+	}
 	if err := r.refuseOldDubbo(ctx, b); err != nil {
 		return nil, err
 	}
@@ -136,7 +139,8 @@ func (r *Runner) storeNewRelease(ctx context.Context, b pendingRelease) (*record
 
 // Replace is like [Runner.BeginStage], but also replaces a release that is aborted, paused, has failed or
 // has no runner. If the new code of that release has traffic and has not been accepted, Replace aborts it
-// first. The new release continues with the colour that is drained.
+// first. The new release continues with the colour that is drained. A plan with the name of the unfinished release and
+// other deploy.versions also replaces it while it runs.
 func (r *Runner) Replace(ctx context.Context, text, stage string) (*Record, error) {
 	b, err := r.prepareRelease(ctx, text, stage)
 	if err != nil {
@@ -145,13 +149,18 @@ func (r *Runner) Replace(ctx context.Context, text, stage string) (*Record, erro
 	if b.previousRelease == nil || b.previousRelease.State.Over() {
 		return r.BeginStage(ctx, text, stage)
 	}
-	if err := r.checkStopped(ctx, b.previousRelease); err != nil {
+	isAmendment := b.previousRelease.IsAmendedBy(b.record.ParsedPlan())
+	if err := r.checkStopped(ctx, b.previousRelease); err != nil && !isAmendment {
 		return nil, err
 	}
 	if err := checkReplacement(b); err != nil {
 		return nil, err
 	}
-	if _, err := r.prepareConfig(ctx, b.record); err != nil { // before anything is aborted
+	preview, err := r.previewRecord(ctx, text, stage) // before anything is aborted
+	if err != nil {
+		return nil, err
+	}
+	if _, err := r.prepareConfig(ctx, preview); err != nil {
 		return nil, err
 	}
 	if b.previousRelease.State.Status != Aborted && !b.previousRelease.HasPassedVerification() {
@@ -183,7 +192,7 @@ func (r *Runner) checkStopped(ctx context.Context, rec *record.Record) error {
 func checkReplacement(b pendingRelease) error {
 	last := b.previousRelease
 	p := b.record.ParsedPlan()
-	if p.Release == last.Release() {
+	if p.Release == last.Release() && !last.IsAmendedBy(p) {
 		return fmt.Errorf("channel %s: %w: %s; give the new plan another name in the field release", p.Channel, ErrRuns, last.Release())
 	}
 	if p.IsConfigOnly() && !last.ParsedPlan().IsConfigOnly() && last.State.Deployed {
@@ -191,6 +200,9 @@ func checkReplacement(b pendingRelease) error {
 	}
 	for _, service := range last.AddedOrRemovedServices() {
 		isEverywhere := b.channelDoc.HasOn(service, sdk.Blue) && b.channelDoc.HasOn(service, sdk.Green)
+		if c := last.ChangeOf(service); !c.IsNew && !c.IsRemoved && b.record.ListsVersions() { // it has only joined the channel
+			continue
+		}
 		if b.channelDoc.IsActive() && !isEverywhere && !slices.Contains(b.record.AddedOrRemovedServices(), service) {
 			return fmt.Errorf("plan: release %s adds or removes service %s and has not ended; list %[2]s in add or in remove", last.Release(), service)
 		}

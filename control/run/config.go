@@ -14,8 +14,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// ErrUnchanged is wrapped by the error for a plan without code whose documents have their new content already.
-var ErrUnchanged = errors.New("nothing to release: the documents already have this content")
+// ErrUnchanged is wrapped by the error for a plan whose versions and documents are in force already.
+var ErrUnchanged = errors.New("nothing to release")
 
 // ConfigPreview describes what a plan does to one document.
 type ConfigPreview struct {
@@ -30,6 +30,11 @@ type ConfigPreview struct {
 
 // PreviewConfig returns a preview for each document of a plan. It needs [WithConfigFiles], and changes nothing.
 func (r *Runner) PreviewConfig(ctx context.Context, p *plan.Plan) (all []ConfigPreview, err error) {
+	return r.previewConfig(ctx, record.Begun(p, "", ""))
+}
+
+func (r *Runner) previewConfig(ctx context.Context, rec *record.Record) (all []ConfigPreview, err error) {
+	p := rec.ParsedPlan()
 	if len(p.Config) == 0 {
 		return nil, nil
 	}
@@ -53,7 +58,7 @@ func (r *Runner) PreviewConfig(ctx context.Context, p *plan.Plan) (all []ConfigP
 		}
 		v.Before = appconfig.Hash(v.OldContent)
 		v.After = appconfig.Hash(v.NewContent)
-		v.addReaders(record.Begun(p, "", ""), ch, reports)
+		v.addReaders(rec, ch, reports)
 		if slices.ContainsFunc(all, func(o ConfigPreview) bool { return o.Name == v.Name }) {
 			v.Refusal = "the plan lists it twice"
 		}
@@ -113,7 +118,7 @@ func insertSorted(list []string, item string) []string {
 
 // prepareConfig records the documents that a new release changes, and returns their previews. It writes nothing.
 func (r *Runner) prepareConfig(ctx context.Context, rec *record.Record) ([]ConfigPreview, error) {
-	all, err := r.PreviewConfig(ctx, rec.ParsedPlan())
+	all, err := r.previewConfig(ctx, rec)
 	if err != nil {
 		return nil, err
 	}
@@ -150,10 +155,7 @@ func (r *Runner) storeConfig(ctx context.Context, b pendingRelease) error {
 		rec.InheritConfig(b.previousRelease)
 	}
 	if len(changed) == 0 {
-		if rec.ParsedPlan().IsConfigOnly() && rec.Replaces == nil && rec.Stage == "" { // the next stage needs the release of this one
-			return fmt.Errorf("channel %s: %w", rec.Channel, ErrUnchanged)
-		}
-		return nil
+		return checkChangesCode(rec)
 	}
 	if err := configs.ListCopies(ctx, rec.ConfigCopies()); err != nil {
 		return err

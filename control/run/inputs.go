@@ -80,6 +80,9 @@ func (r *Runner) prepareInput(ctx context.Context, rec *record.Record, in Input)
 		if err := rec.CheckInput(in, st); err != nil {
 			return err
 		}
+		if err := r.refuseDrift(ctx, rec, st); err != nil {
+			return err
+		}
 		if rec.State.Back || rec.State.Rollback { // the input continues these steps, as a retry does
 			rec.RewindToLastShare(st.Channel)
 		}

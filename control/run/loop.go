@@ -193,7 +193,8 @@ func (s *session) report(ctx context.Context, snapshot *checks.Snapshot, decisio
 	case snapshot.Fleet == nil:
 		return
 	case s.runner.eventObserver != nil:
-		for _, e := range s.narrator.Observe(rec, s.memory.Response, snapshot.Moment, harm, snapshot.Now) {
+		events := s.narrator.Observe(rec, s.memory.Response, snapshot.Moment, harm, snapshot.Now)
+		for _, e := range append(events, s.narrator.ObserveStarts(rec, snapshot.Fleet.Reports, snapshot.Now)...) {
 			s.runner.eventObserver(e)
 		}
 	case harm != "":
@@ -254,6 +255,7 @@ func (s *session) storeResult(ctx context.Context, result steps.Result) error {
 		ctx = s.Notifier.Delays(ctx, rec, result.Why)
 	}
 	s.AddFacts(ctx, rec, in)
+	rec.RecordResults(s.observer.Verdict().Health)
 	change := s.newChange(result)
 	switch {
 	case in == GateBad:
@@ -329,7 +331,7 @@ func isAnotherRelease(rec, next *record.Record) bool {
 
 // checkNotReplaced returns an error if the next record is that of a release which has replaced rec.
 func checkNotReplaced(rec, next *record.Record) error {
-	if next.Replaces != nil && next.Replaces.Release == rec.Release() {
+	if isAnotherRelease(rec, next) && next.Replaces != nil && next.Replaces.Release == rec.Release() {
 		return fmt.Errorf("channel %s: release %s was replaced by %s: %w", rec.Channel, rec.Release(), next.Release(), sdk.ErrConflict)
 	}
 	return nil

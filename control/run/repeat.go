@@ -3,6 +3,7 @@ package run
 import (
 	"context"
 	"fmt"
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -22,17 +23,24 @@ func (r *Runner) CheckRepeat(ctx context.Context, rec *Record, text string) (war
 	if err != nil {
 		return nil, err
 	}
+	stored, err := plan.ParseStage(rec.Plan, rec.Stage) // without the services that have joined
+	if err != nil {
+		return nil, err
+	}
 	documents, err := r.PreviewConfig(ctx, p)
 	if err != nil {
 		return nil, err
 	}
-	if found := append(codeDifferences(rec.ParsedPlan(), p), documentDifferences(rec.internal(), documents)...); len(found) > 0 {
+	if found := append(codeDifferences(stored, p), documentDifferences(rec.internal(), documents)...); len(found) > 0 {
+		if rec.IsAmendedBy(p) {
+			return nil, fmt.Errorf("channel %s: %w: release %s has other content: %s; to continue with this plan, add --replace", rec.Channel, ErrIllegal, rec.Release(), strings.Join(found, "; "))
+		}
 		return nil, refuseRepeat(rec.internal(), "has other content: "+strings.Join(found, "; "))
 	}
 	if text != rec.Plan {
 		warnings = append(warnings, fmt.Sprintf("the plan was edited after release %s began; the edits have no effect", rec.Release()))
 	}
-	if p.Deploy.Version == "" && dependsOnEnvironment(p.Deploy.Command) {
+	if codeName(p) == "" && dependsOnEnvironment(p.Deploy.Command) {
 		const doubt = "may have other code, because deploy.command depends on the environment and deploy.version is not set"
 		if rec.State.Over() {
 			return nil, refuseRepeat(rec.internal(), doubt)
@@ -76,6 +84,17 @@ func codeDifferences(stored, given *plan.Plan) (found []string) {
 			found = append(found, fmt.Sprintf("%s is %q, and this plan has %q", field[0], was, now))
 		} else if field[1] != field[2] {
 			found = append(found, field[0]+" has another URL")
+		}
+	}
+	return append(found, versionDifferences(stored.Deploy.Versions, given.Deploy.Versions)...)
+}
+
+func versionDifferences(stored, given map[string]string) (found []string) {
+	services := slices.AppendSeq(slices.Collect(maps.Keys(stored)), maps.Keys(given))
+	slices.Sort(services)
+	for _, service := range slices.Compact(services) {
+		if stored[service] != given[service] {
+			found = append(found, fmt.Sprintf("deploy.versions.%s is %q, and this plan has %q", service, stored[service], given[service]))
 		}
 	}
 	return found
@@ -123,7 +142,7 @@ func whyNotInForce(rec *record.Record, st *store.Status, documents []ConfigPrevi
 	}
 	for _, p := range st.Processes {
 		isReleased := rec.DeploysService(p.Service) && p.Color != sdk.Neutral && p.Lane == "" && !record.ToFleetProcess(&p).IsVersionHidden()
-		if want := rec.Facts.After[p.Service]; isReleased && want != "" && p.Version != want {
+		if want := rec.ChangeOf(p.Service).To; isReleased && want != "" && p.Version != want {
 			return fmt.Sprintf("%s/%s on %s now has version %q instead of %q", p.Service, p.Color, p.Host, p.Version, want)
 		}
 	}

@@ -40,6 +40,7 @@ func (r *Runner) PreviewRollback(ctx context.Context, channel string) (*Rollback
 	if err != nil {
 		return nil, err
 	}
+	doubts := r.describeDoubtsAboutRollback(ctx, rec)
 	if rec.State.Over() || rec.CheckInput(Rollback, nil) == nil {
 		if err := r.prepareInput(ctx, rec, Rollback); err != nil {
 			return nil, err
@@ -56,7 +57,7 @@ func (r *Runner) PreviewRollback(ctx context.Context, channel string) (*Rollback
 	if !reporting.IsLarge(ch) {
 		reports, _ = r.store.ChannelReports(ctx, ch)
 	}
-	p := &RollbackPreview{Aborts: rec.State.Status == Aborting, Warnings: describeLosses(rec, ch, reports)}
+	p := &RollbackPreview{Aborts: rec.State.Status == Aborting, Warnings: append(doubts, describeLosses(rec, ch, reports)...)}
 	whyNoAbort, awaited, _ := rec.RollbackChoice()
 	if rec.State.Rollback {
 		p.WhyNoAbort = whyNoAbort

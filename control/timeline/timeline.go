@@ -54,6 +54,8 @@ type Timeline struct {
 	Share   sdk.PerColor[int]
 	Traffic message.Message
 	Users   Users
+	// Services says from which version to which each service goes, and how it does.
+	Services Services
 	// Verdict is the verdict on the new code. It is "" if Reason has it, or if it is outdated or would mislead.
 	Verdict string
 	// Health is [Input.Health], but calls nothing healthy while users suffer.

@@ -21,12 +21,13 @@ type Report struct {
 	run.Summary
 	run.Facts
 
-	Channel  string         `json:"channel"`
-	Replaces string         `json:"replaces,omitempty"` // the name of an unfinished release
-	Verdict  string         `json:"verdict,omitempty"`  // the last one of the gate health
-	Log      []run.Change   `json:"log"`                // includes the overrides
-	Times    []run.StepTime `json:"times"`
-	Plan     string         `json:"plan"`
+	Channel  string            `json:"channel"`
+	Replaces string            `json:"replaces,omitempty"` // the name of an unfinished release
+	Verdict  string            `json:"verdict,omitempty"`  // the last one of the gate health
+	Services timeline.Services `json:"services,omitzero"`
+	Log      []run.Change      `json:"log"` // includes the overrides
+	Times    []run.StepTime    `json:"times"`
+	Plan     string            `json:"plan"`
 
 	deadLetterText      string
 	timesBeforeRollback []run.StepTime
@@ -40,6 +41,7 @@ func NewReport(rec *run.Record) *Report {
 		Log: slices.Clone(rec.Log), Times: rec.Times(), Plan: outbound.RedactURLs(rec.Plan), deadLetterText: rec.DeadLetterText(),
 		account: rec.Timeline(timeline.Input{}),
 	}
+	r.Services = r.account.Services
 	if !r.Ended.IsZero() { // also a replaced release
 		r.account.Next = timeline.Action{}
 	}
@@ -76,7 +78,7 @@ func (r *Report) Markdown() string {
 		gaps = append(gaps, []string{gap.Service, gap.Text.String()})
 	}
 	m.writeTable("Not controlled", []string{"service", "work and consequence"}, gaps)
-	m.writeTable("Versions", r.versionHead(), r.versionRows())
+	r.writeServices(&m)
 	m.writeTable("Configuration", []string{"document", "hash before", "hash after", "reloaded by", "restarted", "at once at the end"}, r.configRows())
 	var differences, log, overrides, drains [][]string
 	for _, d := range r.Differences {
@@ -119,15 +121,28 @@ func (r *Report) writeTimes(m *markdownWriter, t *timeline.Timeline) {
 	m.writeTable(title, []string{"number", "step", "state", "took"}, steps)
 }
 
-// versionHead says "after" only of code that the release has left running.
-func (r *Report) versionHead() []string {
+// writeServices writes the table of the services. It says "after" only of code that the release has left running.
+func (r *Report) writeServices(m *markdownWriter) {
+	services := r.Services
+	if len(services.Rows)+len(services.Unchanged) == 0 { // an earlier version has encoded the report
+		names := slices.AppendSeq(slices.Collect(maps.Keys(r.Before)), maps.Keys(r.After))
+		slices.Sort(names)
+		for _, name := range slices.Compact(names) {
+			services.Rows = append(services.Rows, timeline.Service{Name: name, From: r.Before[name], To: r.After[name]})
+		}
+	}
+	head, rows := ServiceTable(services)
 	switch ResultText(r.Summary) {
 	case string(run.Completed):
-		return []string{"service", "before", "after"}
+		head[1], head[2] = "before", "after"
 	case rolledBack:
-		return []string{"service", "before and after", "rolled back"}
+		head[1], head[2] = "before and after", "rolled back"
+	default:
+		head[1], head[2] = "old code", "new code"
 	}
-	return []string{"service", "old code", "new code"}
+	if m.writeTable("Versions", head, rows); len(services.Unchanged) > 0 {
+		fmt.Fprintf(m, "\nUnchanged code: %s\n", escapeMarkdown(strings.Join(services.Unchanged, ", ")))
+	}
 }
 
 // timeline returns the account of the release. A decoded report has only the stored words.
@@ -154,24 +169,6 @@ func ResultText(s run.Summary) string {
 		return rolledBack
 	}
 	return s.Result
-}
-
-func (r *Report) versionRows() (rows [][]string) {
-	version := func(of map[string]string, service string) string {
-		switch v, has := of[service]; {
-		case v != "":
-			return v
-		case of != nil && !has:
-			return "(no such service)"
-		}
-		return "(unknown)"
-	}
-	services := slices.AppendSeq(slices.Collect(maps.Keys(r.Before)), maps.Keys(r.After))
-	slices.Sort(services)
-	for _, service := range slices.Compact(services) {
-		rows = append(rows, []string{service, version(r.Before, service), version(r.After, service)})
-	}
-	return rows
 }
 
 func (r *Report) configRows() (rows [][]string) {

@@ -25,6 +25,9 @@ type Deployment struct {
 	OptionalServices []string
 	StartedAfter     time.Time
 	OldBootIDs       map[string]bool // boot ids of the processes from before the deployment
+	Proof            Proof
+	// IsUnchanged selects the services that may have any version, unless another field names them. It may be nil.
+	IsUnchanged func(service string) bool
 	// DescribeShortage describes the missing processes of a service, or returns the zero message if there are
 	// enough. proxies counts the processes that stand for unlisted instances.
 	DescribeShortage func(service string, count, proxies int) message.Message
@@ -72,7 +75,7 @@ func (r *Roster) DeploymentBlockers(ch *sdk.Channel, color sdk.Color, d Deployme
 		}
 		is, isShown := versions.Of(color)[svc]
 		isHidden, like := !isShown && withProxies[ServiceColorKey(of)] > 0, ""
-		if d.ColorToMatch != sdk.Neutral {
+		if d.ColorToMatch != sdk.Neutral && d.checksVersionOf(svc) {
 			like = versions.Of(d.ColorToMatch)[svc]
 		}
 		if like != "" && is != like && !isHidden {
@@ -87,13 +90,15 @@ func (r *Roster) DeploymentBlockers(ch *sdk.Channel, color sdk.Color, d Deployme
 func (d Deployment) checkProcess(m *Member, first string, now time.Time) (BlockerKind, message.Message) {
 	id, up := m.Report.Identity, m.Uptime(now)
 	isRenewed := slices.Contains(d.Services, id.Service)
-	differsFrom := func(version string) bool { return id.Version != version && !m.Process().IsVersionHidden() }
+	isChecked := d.checksVersionOf(id.Service) && !m.Process().IsVersionHidden()
+	differsFrom := func(version string) bool { return isChecked && id.Version != version }
+	isOld := d.OldBootIDs[id.Boot] || now.Add(-up).Before(d.StartedAfter)
 	switch want := d.Versions[id.Service]; {
 	case slices.Contains(d.RemovedServices, id.Service):
 		return KindOutdated, msgServiceRemoved.New()
 	case want != "" && differsFrom(want):
 		return KindOutdated, msgWrongVersion.New(id.Version, want)
-	case isRenewed && (d.OldBootIDs[id.Boot] || now.Add(-up).Before(d.StartedAfter)):
+	case isRenewed && isOld && !d.Proof.Covers(m, want, now):
 		return KindOutdated, MsgNotRestarted.New()
 	case want == "" && d.Version != "" && (isRenewed || len(d.Services) == 0) && differsFrom(d.Version):
 		return KindOutdated, msgWrongVersion.New(id.Version, d.Version)
@@ -103,4 +108,11 @@ func (d Deployment) checkProcess(m *Member, first string, now time.Time) (Blocke
 		return KindCold, MsgWarmingUp.New(up.Round(time.Second), d.MinUptime)
 	}
 	return "", message.Message{}
+}
+
+func (d Deployment) checksVersionOf(service string) bool {
+	if d.IsUnchanged == nil || !d.IsUnchanged(service) {
+		return true
+	}
+	return d.Versions[service] != "" || slices.Contains(d.Services, service)
 }

@@ -32,6 +32,7 @@ var reservedFields = []struct{ path, reason string }{
 	{"deploy.controller", "the controller writes this field"},
 	{"deploy.services", "the controller deploys the templates that have changed"},
 	{"deploy.version", "the controller derives the versions from the templates"},
+	{"deploy.versions", "the controller derives the versions from the templates"},
 	{"deploy.batches", "the strategy of the Deployment sets how its pods are replaced"},
 }
 

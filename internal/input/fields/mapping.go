@@ -15,6 +15,11 @@ import (
 // tagComplete is the input tag of a mapping that must contain all of its keys.
 const tagComplete = "complete"
 
+// tagExplicit is the input tag of a mapping whose absence means something else than an empty mapping.
+const tagExplicit = "explicit"
+
+var errEmptyMapping = errors.New("has no entry: add one, or write {} if that is intended")
+
 // checkStruct checks a mapping with the fields of a struct as keys.
 func (w *validator) checkStruct(n *yaml.Node, t reflect.Type, at fieldPosition) {
 	known := listStructFields(t)

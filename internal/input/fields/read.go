@@ -195,6 +195,9 @@ func (w *validator) checkNode(n *yaml.Node, t reflect.Type, at fieldPosition) {
 	}
 	w.checkedNodes[v] = true
 	if n.Kind == yaml.ScalarNode && n.ShortTag() == "!!null" {
+		if at.inputTag == tagExplicit && t.Kind() == reflect.Map {
+			w.addProblem(n, at, errEmptyMapping)
+		}
 		return // an empty value: the field keeps its default
 	}
 	pointer := reflect.PointerTo(t)

@@ -93,6 +93,7 @@ var sections = []section{
 		"services":   {"services that get new code", "all of the channel", "[order, payment]", nil},
 		"batches":    {"restart a few processes at a time", "all at once", "{alive: 25%}", nil},
 		"timeout":    {"limit until all processes are back and warm", plan.DefaultDeployTimeout, "15m", nil},
+		"versions":   {"wanted version of each service, as text; the others keep theirs. Use it in place of `services` and `version`", "the script selects the versions", "{order: 2.4.0, stock: 1.10}", nil},
 		"version":    {"`BLUE_GREEN_VERSION` that the new processes must report", "any, one for each service", "2.3.1", nil},
 		"warm":       {"how long each new process must be up", "0s", "30s", nil},
 	}},

@@ -53,6 +53,7 @@ func WriteSummary(out io.Writer, b *view.Board) {
 	if t.Health != nil {
 		WriteFurtherFindings(out, t.Health)
 	}
+	WriteServices(out, t.Services)
 	WriteFact(out, "dead letters", rec.DeadLetterText())
 	WriteFact(out, "warning", rec.RemainingWorkText())
 	for _, gap := range rec.Facts.Gaps {

@@ -17,6 +17,8 @@ var (
 	longWait = regexp.MustCompile(`(?m)^… .*\n(    .*\n)*`)
 	// varyingFigure matches times and counts, which differ between runs, and percentages, which must not.
 	varyingFigure = regexp.MustCompile(`\b\d[\d.,:ms]*%?`)
+	// padding matches the space after a count in a table, which depends on its digits.
+	padding = regexp.MustCompile(`(\d)  +`)
 	// failedWork matches the names of the same failures. A service or its caller may be the first to report them.
 	failedWork = regexp.MustCompile(`(requests|incoming calls|calls) failed on`)
 )
@@ -33,6 +35,7 @@ func terminalOf(journal string) string {
 // withoutChance removes what differs between the runs of one story.
 func withoutChance(text string) string {
 	text = failedWork.ReplaceAllString(text, "requests failed on")
+	text = padding.ReplaceAllString(text, "$1  ")
 	return varyingFigure.ReplaceAllStringFunc(longWait.ReplaceAllString(text, ""), func(figure string) string {
 		if strings.HasSuffix(figure, "%") {
 			return figure

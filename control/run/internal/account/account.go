@@ -3,7 +3,8 @@
 //   - steps.go lists the steps, with those that the runner adds, and duration.go forecasts their times.
 //   - progress.go finds the past steps in the log, and the present one.
 //   - until.go says what the present step waits for, users.go how users fare, and next.go what an operator should do.
-//   - events.go tells the log in plain words. messages.go has all texts.
+//   - services.go has the table of the services, with its texts.
+//   - events.go tells the log in plain words. messages.go has the other texts.
 package account
 
 import (
@@ -59,7 +60,7 @@ func newAccount(rec *record.Record, in timeline.Input) *account {
 func Preview(p *plan.Plan, in timeline.Input) *timeline.Timeline {
 	a := newAccount(record.Begun(p, "", ""), in)
 	steps := a.comingSteps(a.rec.State)
-	return &timeline.Timeline{Steps: steps, StepCount: len(p.Steps()), Left: timeLeft(steps)}
+	return &timeline.Timeline{Steps: steps, StepCount: len(p.Steps()), Left: timeLeft(steps), Services: a.services(nil, timeline.Users{})}
 }
 
 // Of returns the timeline of a release.
@@ -91,6 +92,7 @@ func Of(rec *record.Record, in timeline.Input) *timeline.Timeline {
 		}
 	}
 	a.addVerdict(t)
+	t.Services = a.services(t.Health, t.Users)
 	return t
 }
 

@@ -205,13 +205,14 @@ func (r *reader) describeResult(c record.Change) message.Message {
 type Narrator struct {
 	lastWatch message.Message
 	isHarmed  bool
+	starts    startWatch
 }
 
 // Observe returns the events of one snapshot. watch has its measurements, and harm is the text that the response tells.
 func (n *Narrator) Observe(rec *record.Record, watch response.State, moment response.Moment, harm string, now time.Time) (all []timeline.Event) {
 	phase := rec.WatchPhase()
 	if phase == response.Unwatched {
-		*n = Narrator{}
+		*n = Narrator{starts: n.starts}
 		return nil
 	}
 	pace := watch.Pace(rec.ParsedPlan())

@@ -1,7 +1,6 @@
 package observe
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -42,10 +41,11 @@ func (r Reader) AddFacts(ctx context.Context, rec *record.Record, in record.Inpu
 	isDrain := isRunning && (step.Kind == plan.Close || step.Kind == plan.Withdraw)
 	hasDrained := in == record.Done && (isDrain || rec.State.Status == record.Aborting)
 	hasOpened := isRunning && step.Kind == plan.Open && step.Phase == plan.Ramping
-	if hasDrained || hasOpened {
+	hasFinished := in == record.Done && step.Kind == plan.Finish
+	if hasDrained || hasOpened || hasFinished {
 		r.recordVersionsAndDrains(ctx, rec, hasOpened)
 	}
-	if hasDrained || in == record.Done && step.Kind == plan.Finish { // before the processes are replaced, and at the end
+	if hasDrained || hasFinished { // before the processes are replaced, and at the end
 		r.ReadDeadLetters(ctx, rec)
 	}
 	hasConverged := in == record.Done && isRunning && (step.Kind == plan.Activate || step.Kind == plan.Finish)
@@ -62,12 +62,10 @@ func (r Reader) recordVersionsAndDrains(ctx context.Context, rec *record.Record,
 	}
 	rec.RecordExternalServices(st)
 	f := &rec.Facts
-	if f.Before == nil && !rec.HasPassedVerification() {
-		f.Before = rec.ServiceVersions(st, rec.First().Other())
-		for service, version := range f.Down {
-			f.Before[service] = cmp.Or(f.Before[service], version)
-		}
+	if !rec.State.Deployed || f.Before == nil && !rec.HasPassedVerification() {
+		rec.RecordOldVersions(st)
 	}
+	rec.RecordPatches(st)
 	if rec.State.Status == record.Aborting {
 		rec.RecordUntouchedColor(st)
 	}
@@ -208,25 +206,6 @@ func (r Reader) RecordLaterOutages(ctx context.Context, rec *record.Record) {
 			rec.Facts.Down = down
 		}
 	}
-}
-
-// lastKnownVersions returns the services that earlier releases have seen on a colour, with their versions.
-func (r Reader) lastKnownVersions(ctx context.Context, channel string, last *record.Record, color sdk.Color) (map[string]string, error) {
-	known := map[string]string{}
-	if last != nil {
-		maps.Copy(known, last.Facts.Down)
-		maps.Copy(known, last.Facts.Before)
-		if last.Code.Of(color).Runs == record.NewCode {
-			maps.Copy(known, last.Facts.After)
-		}
-	}
-	entries, err := r.Store.History(ctx, channel)
-	for _, e := range entries {
-		if ch, err := e.Channel(); err == nil && ch.Versions != nil {
-			maps.Copy(known, ch.Versions.Of(color))
-		}
-	}
-	return known, err
 }
 
 // findUnreportedServices returns the colours of services that seem to be down, but have an enabled instance in the

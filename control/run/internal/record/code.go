@@ -169,6 +169,8 @@ func (r *Record) Course() store.Course {
 	if phase := r.Step().Phase; c.TestsLoad || phase == plan.Ramping || phase == plan.Verifying {
 		c.Ramps = r.plan.Ramps
 	}
+	c.IsUnchanged = now.isLeftToItsTeam
+	c.Offered = r.train.Offered
 	if r.watch.Hold.IsWitness && !r.plan.Messages.Ramp { // without messages, a witness shows nothing about a consumer
 		c.Ramps = func(kind, service, name string) bool {
 			return kind == sdk.KindMQ || now.plan.Ramps(kind, service, name)
@@ -202,37 +204,4 @@ func (r *Record) Reject(color sdk.Color) { r.Code = r.Code.With(color, r.Code.Of
 func (r *Record) BeginWith(color sdk.Color) {
 	r.BeginsWith = color
 	r.setPlan(r.plan)
-}
-
-// TakeOver lets a new release continue in the active channel of an unfinished one, with the colour that is
-// drained or closest to it.
-func (r *Record) TakeOver(last *Record, ch *sdk.Channel) {
-	first := r.First()
-	if ch.Stage.Of(first.Other()) < ch.Stage.Of(first) {
-		first = first.Other()
-	}
-	r.Replaces = &Replaced{Release: last.Release(), First: first}
-	r.State.Deployed = true // that colour may have the code of the replaced release
-	r.setPlan(r.plan)
-	r.watch.Baseline = last.watch.Baseline
-	r.watch.Carried = last.watch.Carried
-	r.inheritCode(last, ch)
-}
-
-// inheritCode takes over the code that a replaced release has left. The code on the second colour is
-// the old code of this release. Whatever may differ from it is unknown.
-func (r *Record) inheritCode(last *Record, ch *sdk.Channel) {
-	kept := last.Code.Of(r.First().Other())
-	for _, color := range sdk.Colors {
-		was := last.machine.interruptDeployment(last.Code, last.State).Of(color)
-		code := ColorCode{Runs: OldCode, Wants: OldCode, Unknown: was.Unknown, IsInterrupted: was.IsInterrupted}
-		if color == r.First() {
-			code.IsRejected = was.IsRejected
-			if was.Runs != kept.Runs || was.Runs == UnknownCode {
-				code.Runs = UnknownCode
-				code.Unknown = append(Without(last.DeployedServices(ch), was.Unknown), was.Unknown...)
-			}
-		}
-		r.Code = r.Code.With(color, code)
-	}
 }

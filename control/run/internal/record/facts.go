@@ -185,9 +185,9 @@ func (r *Record) changesService(service string) bool {
 // InheritConfig adds the documents that only a replaced release has changed, so that the next
 // deployment removes their pins.
 func (r *Record) InheritConfig(last *Record) {
-	for _, name := range ConfigNames(last.Facts.Config) {
-		if !slices.Contains(ConfigNames(r.Facts.Config), name) {
-			r.Facts.Config = append(r.Facts.Config, ConfigChange{Name: name})
+	for _, c := range last.Facts.Config {
+		if !slices.Contains(ConfigNames(r.Facts.Config), c.Name) {
+			r.Facts.Config = append(r.Facts.Config, ConfigChange{Name: c.Name, Restart: c.Restart})
 		}
 	}
 }

@@ -150,7 +150,8 @@ func (r *Record) hasOldCode(p store.Process, cert *store.Certificate) bool {
 
 // reportsOldCode reports whether the service or the version of a process proves that it runs the old code.
 func (r *Record) reportsOldCode(p store.Process) bool {
-	return !r.DeploysService(p.Service) || r.hasDistinctVersions(p.Service) && p.Version == r.Facts.Before[p.Service]
+	c := r.ChangeOf(p.Service)
+	return !c.IsChanged || c.hasDistinctVersions() && p.Version == c.From
 }
 
 // RecordUntouchedColor records that the second colour has the old code after an abort of its deployment,

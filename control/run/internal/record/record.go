@@ -3,7 +3,11 @@
 //   - machine.go defines the legal inputs and the next state; ../../states.md shows them.
 //   - route.go names the lists of steps, and events.go gives each change its kind and its cause.
 //   - record.go applies a change, and stored.go reads and writes the text of the document.
-//   - code.go says which code each colour runs and should run; target.go derives the deployments from it.
+//     envelope.go keeps a plan with versions from earlier runners.
+//   - versions.go says from which version to which each service goes. train.go observes them, replacement.go
+//     inherits them, and drift.go compares them with what runs after the release.
+//   - code.go says whether a colour should run the old or the new versions. target.go derives the deployments from
+//     it, and restarts.go says which processes they must restart.
 //   - rollback.go chooses between an abort and the deployment of both colours. possible.go says which commands are
 //     possible, and proves that the second colour is untouched.
 //   - watch.go connects the release with package response, and witness.go brings the old code back for a comparison.
@@ -64,6 +68,7 @@ type Record struct {
 	BeginsWith sdk.Color `yaml:"beginsWith,omitempty" json:"beginsWith,omitzero"`
 
 	watch      response.State
+	train      train
 	storedText string
 	plan       *plan.Plan
 	machine    *Machine

@@ -63,6 +63,7 @@ func withoutDelays(steps []plan.Step) []plan.Step {
 // ChooseRollback prepares the record for the input [Rollback]. It chooses an abort while the second
 // colour can serve with the old code, and otherwise the deployment of both colours. It does no I/O.
 func (r *Record) ChooseRollback(st *store.Status) {
+	r.RecordPatches(st)
 	r.recordDownAtRollback(st)
 	if r.State.route().restoresSecond() || !r.State.Deployed {
 		return
@@ -154,7 +155,7 @@ func (r *Record) recordDownAtRollback(st *store.Status) {
 			_, runsElsewhere := other[service]
 			isUnrelated := !r.State.Deployed || !r.changesService(service) && !runsElsewhere
 			if isUnrelated || r.StaysDown(service, r.Code.Of(color).Runs) {
-				down[service] = r.Facts.Before[service]
+				down[service] = r.ChangeOf(service).From
 			}
 		}
 	}

@@ -27,6 +27,7 @@ type storedRecord struct {
 	CompletePlan string       `yaml:"completePlan,omitempty"`
 	LatestPlan   string       `yaml:"latestPlan,omitempty"`
 	Watch        *storedWatch `yaml:"watch"` // nil: an earlier version has written the document
+	Train        train        `yaml:"train,omitempty"`
 }
 
 // storedWatch has two fields that are always true. Without them, versions 0.4.0 and 0.5.0 would apply older rules.
@@ -37,8 +38,33 @@ type storedWatch struct {
 	response.State `yaml:",inline"`
 }
 
-func (r *Record) toStored() *storedRecord {
-	s := &storedRecord{Record: *r, Watch: &storedWatch{true, true, r.watch}}
+// renderWhole returns the text of the document, with all that the record has.
+func (r *Record) renderWhole() (string, error) {
+	if !r.needsEnvelope() {
+		return sdk.Render(r.toStored(r.Plan))
+	}
+	standIn, err := r.standIn()
+	if err != nil {
+		return "", err
+	}
+	envelope, err := r.envelopeLine()
+	if err != nil {
+		return "", err
+	}
+	s := r.toStored(standIn)
+	s.Train.origin = origin{}
+	for _, text := range []*string{&s.Plan, &s.WrittenPlan, &s.CompletePlan, &s.LatestPlan} {
+		if *text != "" {
+			*text = envelope + *text
+		}
+	}
+	return sdk.Render(s)
+}
+
+// toStored returns the document with the text of a plan that version 0.6.0 can read.
+func (r *Record) toStored(planText string) *storedRecord {
+	s := &storedRecord{Record: *r, Watch: &storedWatch{true, true, r.watch}, Train: r.train}
+	s.Plan = planText
 	if text, isShorter := withoutFields(s.Plan, fieldsAfter040); isShorter {
 		s.LatestPlan = s.Plan
 		s.Plan = text
@@ -68,7 +94,11 @@ func Parse(channel, text string) (*Record, error) {
 	r.Plan = cmp.Or(stored.LatestPlan, stored.CompletePlan, stored.WrittenPlan, r.Plan)
 	r.storedText = text
 	r.watch = cmp.Or(stored.Watch, &storedWatch{State: r.questionsInLog()}).State
+	r.train = stored.Train
 	p, err := plan.ParseStage(r.Plan, r.Stage)
+	if err == nil {
+		p, err = r.openEnvelope(p)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("release of %s: its plan: %w", channel, err)
 	}
@@ -100,6 +130,7 @@ func (r *Record) setPlan(p *plan.Plan) {
 		p.Drain = plan.Ramp{}
 	}
 	p.First = cmp.Or(r.BeginsWith, p.First)
+	p.Add = slices.Concat(p.Add, Without(r.train.Joined, p.Add))
 	r.plan = p
 	r.machine = New(p)
 }
@@ -127,7 +158,7 @@ const maxInitialRecordSize = 248 << 10
 // CheckSize returns an error if the record of a new release is too large.
 func (r *Record) CheckSize() error {
 	r.APIVersion = r.apiVersion()
-	text, err := sdk.Render(r.toStored())
+	text, err := r.renderWhole()
 	if errors.Is(err, sdk.ErrTooLarge) || len(text) > maxInitialRecordSize {
 		return fmt.Errorf("plan: %w: the plan and the release state together exceed the limit of %s; shorten the plan", sdk.ErrTooLarge, value.Size(maxInitialRecordSize))
 	}
@@ -140,18 +171,21 @@ func (r *Record) Render() (string, error) {
 	r.APIVersion = r.apiVersion()
 	r.Log = r.Log[max(0, len(r.Log)-maxLogEntries):]
 	for {
-		text, err := sdk.Render(r.toStored())
+		text, err := r.renderWhole()
 		switch {
 		case len(text) > documents.MaxStoredBytes && len(r.Log) > maxLogEntries/4:
 			r.Log = r.Log[len(r.Log)/4:]
 		case !errors.Is(err, sdk.ErrTooLarge):
 			return text, err
-		case r.Facts.Differences != nil:
+		case r.Facts.Differences != nil, r.train.Results != nil:
+			r.train.Results = nil
 			r.Facts.Differences = nil
 		case len(r.Log) > 1:
 			r.Log = r.Log[len(r.Log)/4+1:]
-		case r.Facts.Before != nil || r.Facts.After != nil || r.Facts.Drains != nil:
-			r.Facts = Facts{Down: r.Facts.Down, External: r.Facts.External, Config: r.Facts.Config}
+		case r.Facts.After != nil || r.Facts.Drains != nil || r.Facts.Gaps != nil:
+			r.Facts = Facts{Before: r.Facts.Before, Down: r.Facts.Down, External: r.Facts.External, Config: r.Facts.Config}
+		case r.Facts.Before != nil && !r.ListsVersions(): // a plan with versions needs them to know what it changes
+			r.Facts.Before = nil
 		case r.watch.Baseline != nil || r.watch.Excused != nil:
 			r.watch.Baseline = nil
 			r.watch.Excused = nil
@@ -191,10 +225,12 @@ func removeField(n *yaml.Node, path []string) (found bool) {
 		switch isKey := i%2 == 0; {
 		case n.Kind != yaml.MappingNode:
 			found = removeField(child, path) || found
+		case isKey && child.Value == "<<":
+			found = removeField(n.Content[i+1], path) || found
 		case !isKey || child.Value != path[0]:
 			continue
 		case len(path) > 1:
-			return removeField(n.Content[i+1], path[1:])
+			return removeField(n.Content[i+1], path[1:]) || found
 		default:
 			n.Content = slices.Delete(n.Content, i, i+2)
 			return true
@@ -205,6 +241,9 @@ func removeField(n *yaml.Node, path []string) (found bool) {
 
 // needsConfigSupport reports whether version 0.2.0 cannot read the plan, or would ignore pins.
 func (r *Record) needsConfigSupport() bool {
+	if !r.plan.Deploy.Manual && r.needsEnvelope() { // the stand-in lacks the field config
+		return r.HasConfig()
+	}
 	if r.HasConfig() || len(r.plan.Config) > 0 {
 		return true
 	}

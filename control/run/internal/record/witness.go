@@ -105,10 +105,10 @@ func (r *Record) CanRestore() bool {
 		return true
 	}
 	deployed := slices.DeleteFunc(slices.Collect(maps.Keys(r.Facts.Before)), func(service string) bool {
-		return !r.DeploysService(service) || slices.Contains(r.plan.Add, service)
+		return !r.DeploysService(service) || r.ChangeOf(service).IsNew
 	})
 	isUnknown := func(service string) bool { return r.Facts.Before[service] == "" }
-	return !slices.ContainsFunc(deployed, isUnknown) && slices.ContainsFunc(deployed, r.hasDistinctVersions)
+	return !slices.ContainsFunc(deployed, isUnknown) && slices.ContainsFunc(deployed, func(service string) bool { return r.ChangeOf(service).hasDistinctVersions() })
 }
 
 // usualDeploymentLimit returns the time after which a deployment is overdue, by those of the first colour.

@@ -45,7 +45,7 @@ func (e *Executor) deploy(ctx context.Context, s *store.Store, rec *record.Recor
 	if err := e.deployConfig(ctx, rec, doc); err != nil {
 		return err
 	}
-	calls := rec.Deployments(doc, step.Color)
+	var calls []record.Deployment
 	startedAfter := time.Now()
 	if rec.Since.Before(startedAfter) { // another machine's clock may be ahead
 		startedAfter = rec.Since
@@ -59,7 +59,7 @@ func (e *Executor) deploy(ctx context.Context, s *store.Store, rec *record.Recor
 	s = s.With(store.WithTimeout(limit))
 	began := time.Time{}
 	oldBootIDs := map[string]bool{}
-	err := e.Lease.DeployOnce(ctx, rec.Revision, func(ctx context.Context) error {
+	err := e.Lease.DeployOnce(ctx, rec.Revision, func(ctx context.Context) (err error) {
 		began = time.Now()
 		ctx, cancel := context.WithTimeout(ctx, limit)
 		defer cancel()
@@ -67,8 +67,17 @@ func (e *Executor) deploy(ctx context.Context, s *store.Store, rec *record.Recor
 		for _, m := range fleet.ListProcesses(reports) {
 			oldBootIDs[m.Report.Identity.Boot] = true
 		}
+		if err := renewCertificate(ctx, rec, s, step.Color); err != nil {
+			return err
+		}
+		if calls, err = findNeededCalls(ctx, rec, s, doc); err != nil {
+			return err
+		}
 		return callDeployer(ctx, rec, s, deployer, step.Color, calls)
 	})
+	if err == nil && began.IsZero() { // another runner has called the deployer
+		calls, err = findNeededCalls(ctx, rec, s, doc)
+	}
 	if err != nil {
 		return fmt.Errorf("deploy to %s: %w", step.Color, err)
 	}
@@ -89,14 +98,29 @@ func (e *Executor) deploy(ctx context.Context, s *store.Store, rec *record.Recor
 	return awaitConfigDeployed(ctx, rec, s)
 }
 
+// findNeededCalls returns the calls of the present step. With deploy.versions, they name only what differs from the
+// running processes, and may be empty.
+func findNeededCalls(ctx context.Context, rec *record.Record, s *store.Store, ch *sdk.Channel) ([]record.Deployment, error) {
+	if !rec.ListsVersions() {
+		return rec.Deployments(ch, rec.Step().Color), nil
+	}
+	st, err := s.Status(ctx, rec.Channel)
+	if err != nil {
+		return nil, err
+	}
+	now := *rec // other goroutines read the record
+	now.RecordPatches(st)
+	return now.WithoutCurrentServices(now.Deployments(ch, rec.Step().Color), st), nil
+}
+
 // callDeployer makes the calls of one deployment. On a colour with rejected code, it needs nothing from
 // that code: it restarts broken services without batches.
 func callDeployer(ctx context.Context, rec *record.Record, s *store.Store, deployer Deployer, color sdk.Color, calls []record.Deployment) error {
 	isRejected := rec.Code.Of(color).IsRejected
-	if err := renewCertificate(ctx, rec, s, color); err != nil {
-		return err
-	}
 	for _, d := range calls {
+		if record.IsEmptyDeployment(d) {
+			continue
+		}
 		if isRejected && rec.ParsedPlan().Deploy.Batches != nil {
 			st, err := s.Status(ctx, rec.Channel)
 			if err != nil {
@@ -114,7 +138,7 @@ func callDeployer(ctx context.Context, rec *record.Record, s *store.Store, deplo
 				}
 			}
 		}
-		if err := deployInBatches(ctx, s, deployer, d, rec.ParsedPlan().Deploy); err != nil {
+		if err := deployInBatches(ctx, s, deployer, d, rec); err != nil {
 			return err
 		}
 	}
@@ -167,7 +191,8 @@ func brokenServices(st *store.Status, d record.Deployment) []string {
 // deployInBatches calls the deployer once. If the plan has batches, it calls the deployer once per batch,
 // each time after the processes of the previous batch are back. Services that come and go have a call
 // of their own before the batches.
-func deployInBatches(ctx context.Context, s *store.Store, deployer Deployer, d record.Deployment, p plan.Deploy) error {
+func deployInBatches(ctx context.Context, s *store.Store, deployer Deployer, d record.Deployment, rec *record.Record) error {
+	p := rec.ParsedPlan().Deploy
 	if p.Batches == nil {
 		return deployer.Deploy(ctx, d)
 	}
@@ -181,7 +206,7 @@ func deployInBatches(ctx context.Context, s *store.Store, deployer Deployer, d r
 			return nil
 		}
 	}
-	n := store.Restart{Rule: *p.Batches, Warm: p.Warm, Services: d.Services, Versions: d.Versions, After: &store.Batch{}}
+	n := store.Restart{Rule: *p.Batches, Warm: p.Warm, Services: d.Services, Versions: d.Versions, Proof: rec.ProofForSkipping(d), After: &store.Batch{}}
 	if !d.Restore {
 		n.Version = p.Version
 	}
@@ -218,6 +243,10 @@ type fencedDeployer struct {
 func (f *fencedDeployer) Deploy(ctx context.Context, d record.Deployment) error {
 	if err := f.client.CheckUpToDate(ctx, f.record); err != nil {
 		return err
+	}
+	if f.record.ListsVersions() { // a script may deploy each line, and a call for batches has only some of the services
+		d.Versions = maps.Clone(d.Versions)
+		maps.DeleteFunc(d.Versions, func(service, _ string) bool { return !slices.Contains(d.Services, service) })
 	}
 	return f.delegate.Deploy(ctx, d)
 }

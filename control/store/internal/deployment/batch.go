@@ -38,6 +38,8 @@ type Restart struct {
 	// Versions is for a Version of "". A process with another version than that of its service has the old code.
 	Versions map[string]string
 	Warm     time.Duration // how long a process must be up before the next batch
+	// Proof selects the processes that have the new code without a restart.
+	Proof fleet.Proof
 	// After is the previous batch, after its restart. It is the zero Batch before the first one, and nil
 	// if the caller keeps no batches.
 	After *Batch
@@ -200,7 +202,7 @@ func (s *batchSearch) selectProcesses(svc string, of []*fleet.Member) (chosen []
 	version, hasNewCode := s.Version, s.newCodeTest(svc, of, last)
 	for _, m := range of {
 		id := m.Report.Identity
-		fresh := hasNewCode(id)
+		fresh := hasNewCode(id) || s.Proof.Covers(m, s.Versions[svc], time.Now())
 		if m.Process().IsVersionHidden() { // only its restart can show the new code
 			fresh = !s.certifiedBootIDs[id.Boot] && !slices.Contains(last.Old, id.Boot)
 		}

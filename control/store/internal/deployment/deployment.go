@@ -47,6 +47,8 @@ type Deployment struct {
 	Optional []string
 	// StartedAfter, if it is set, is a time after which the processes of Services must have started.
 	StartedAfter time.Time
+	// Proof selects the processes of Services that need no restart.
+	Proof fleet.Proof
 	// Queued is set if restarts may come after the deployment looks complete.
 	Queued QueuedRestarts
 }
@@ -103,6 +105,7 @@ func (w *deploymentWait) blockers(r *roster.Roster) []fleet.Blocker {
 	blockers := r.DeploymentBlockers(ch, w.color, fleet.Deployment{
 		Services: w.Services, Version: w.Version, ColorToMatch: w.Like, MinUptime: w.Warm, Versions: w.Versions, RemovedServices: w.Absent,
 		OldBootIDs: drain.CertifiedBootIDs(w.cert), OptionalServices: w.Optional, StartedAfter: w.StartedAfter, DescribeShortage: w.describeShortage,
+		Proof: w.Proof, IsUnchanged: w.op.Settings.IsUnchanged,
 	}, time.Now())
 	if len(blockers) == 0 && w.stability.duration() < w.Queued.Limit {
 		blockers = w.findQueuedRestarts(present)
@@ -181,6 +184,7 @@ func allowCertifiedToDisappear(ctx context.Context, op *operation.Operation, old
 // which the next document records are the checked ones.
 func AwaitReadyToOpen(ctx context.Context, op *operation.Operation, color sdk.Color, d Deployment) error {
 	want := fleet.Deployment{Services: d.Services, Version: d.Version, Versions: d.Versions, ColorToMatch: d.Like, OptionalServices: d.Optional, DescribeShortage: func(string, int, int) message.Message { return message.Message{} }}
+	want.IsUnchanged = op.Settings.IsUnchanged
 	return op.Await(ctx, "converged", op.Settings.Timeout, func(r *roster.Roster) []fleet.Blocker {
 		blockers := op.ConvergenceBlockers(r)
 		if d.IsUnchanged { // an abort must get its colour back in any case

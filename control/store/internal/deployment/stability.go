@@ -45,7 +45,7 @@ func (s *stability) isScaledIn(running, drained int) bool {
 
 var (
 	msgRestartsMayBeQueued = message.Declare("blocker.restarts-may-be-queued", "an interrupted deployment may still restart processes of %s; waiting until none has started or ended for %s")
-	msgVersionIsUnchanged  = message.Declare("blocker.version-is-unchanged", "still has version %q, so its deployment may be queued; waiting until no process of %s has started or ended for %s; deploy.version or deploy.services avoids this wait")
+	msgVersionIsUnchanged  = message.Declare("blocker.version-is-unchanged", "still has version %q, so its deployment may be queued; waiting until no process of %s has started or ended for %s; deploy.versions avoids this wait")
 )
 
 // QueuedRestarts describes the restarts that this deployment or an earlier one may still cause. The zero value means none.

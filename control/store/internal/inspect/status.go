@@ -160,5 +160,5 @@ func listDifferences(s *storage.Client, ch *sdk.Channel, reports []sdk.Report) [
 	if isDead(sdk.Blue) || isDead(sdk.Green) {
 		return nil
 	}
-	return difference.Compare(ch, reports, s.Settings.MayHaveNoProcess).List(ch.Gray())
+	return s.Settings.Differences(difference.Compare(ch, reports, s.Settings.MayHaveNoProcess), ch.Gray())
 }

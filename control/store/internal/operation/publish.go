@@ -22,7 +22,7 @@ func (op *Operation) Publish(ctx context.Context, next *sdk.Channel, stepErr err
 	if next = op.Settings.WithCourse(next); !next.IsActive() {
 		next.Waived, next.Release.Back = nil, false
 	}
-	op.allowAnyVersion(next)
+	settings.AllowAnyVersion(next, func(string) bool { return op.Settings.AllowMixedVersions })
 	op.recordComparison(next)
 	op.recordReporting(next)
 	return op.PublishKeepingFence(ctx, next, note)
@@ -62,18 +62,6 @@ func (op *Operation) setFence(next *sdk.Channel) error {
 		next.Release.Fence, next.Release.ByHand = op.Settings.Fence, false
 	}
 	return nil
-}
-
-// allowAnyVersion makes the next document accept all versions, if store.WithMixedVersions is set.
-func (op *Operation) allowAnyVersion(next *sdk.Channel) {
-	if !op.Settings.AllowMixedVersions || next.Versions == nil {
-		return
-	}
-	for _, c := range sdk.Colors {
-		for service := range next.Versions.Of(c) {
-			next.Versions.Of(c)[service] = ""
-		}
-	}
 }
 
 // RequestNewReports makes every process send a new report, and waits for the reports.

@@ -23,7 +23,7 @@ func AwaitInterfaces(ctx context.Context, op *operation.Operation, color sdk.Col
 		return false
 	}
 	isMissing := func(d difference.Difference) bool { return d.Kind == "interface" && d.Refusal != "" }
-	for began := time.Now(); slices.ContainsFunc(op.CompareColors(op.Doc.Channel).List(color), isMissing); hasWaited = true {
+	for began := time.Now(); slices.ContainsFunc(op.Settings.Differences(op.CompareColors(op.Doc.Channel), color), isMissing); hasWaited = true {
 		if time.Since(began) >= exportTimeout || !pause.For(ctx, op.Settings.PollInterval) {
 			break
 		}
@@ -38,7 +38,7 @@ func AnnounceDifferences(op *operation.Operation, color sdk.Color) error {
 	if op.Doc.Release.Stable == color {
 		return nil
 	}
-	list := op.CompareColors(op.Doc.Channel).List(color)
+	list := op.Settings.Differences(op.CompareColors(op.Doc.Channel), color)
 	if op.Doc.Release.Stable == color.Other() {
 		if err := refuseUnsafeDifferences(op, color, list); err != nil {
 			return err

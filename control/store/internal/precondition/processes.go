@@ -3,6 +3,7 @@ package precondition
 
 import (
 	"context"
+	"slices"
 	"strings"
 
 	"github.com/bluegreen-go/bluegreen/control/internal/certificate"
@@ -97,11 +98,13 @@ func RefuseSharedInterfaces(ctx context.Context, op *operation.Operation) error 
 	return op.RefuseOrWarn(op.Settings.Force, model.RuleS3, text)
 }
 
-// RefuseMixedVersions returns an error if processes of a service report different versions: after
+// RefuseMixedVersions returns an error if processes of a changed service report different versions: after
 // the release, requests use both colours.
 func RefuseMixedVersions(op *operation.Operation) error {
 	var mixed []string
-	op.Roster.WithLock(func(r *roster.Roster) { mixed = r.MixedVersions(op.Doc.Channel) })
+	changed := op.Doc.Clone()
+	changed.Services = slices.DeleteFunc(changed.Services, op.Settings.IsUnchanged)
+	op.Roster.WithLock(func(r *roster.Roster) { mixed = r.MixedVersions(changed) })
 	if len(mixed) == 0 {
 		return nil
 	}

@@ -117,6 +117,7 @@ func Reactivate(ctx context.Context, s *storage.Client, channel string, release 
 	next := transition.NextRevision(op.Doc.Channel)
 	next.Release.ID, next.Release.Stable, next.Release.Jitter = release.ID, release.Stable, cmp.Or(release.Jitter, next.Release.Jitter)
 	next.Services = s.Settings.ExtendServices(next.Services)
+	completeVersions(op, next, release.Stable)
 	if err := s.ClaimServices(ctx, next); err != nil {
 		return op.Doc, err
 	}

@@ -1,6 +1,7 @@
 package release
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -80,6 +81,20 @@ func recordVersions(op *operation.Operation, next *sdk.Channel, colors ...sdk.Co
 		}
 	})
 	next.Versions = &versions
+}
+
+// completeVersions writes the versions that a colour runs into the next document, where that accepts any version. The
+// next release may change services that the previous one has left to their teams.
+func completeVersions(op *operation.Operation, next *sdk.Channel, color sdk.Color) {
+	if next.Versions == nil || color == sdk.Neutral || next.Versions.Of(color) == nil {
+		return
+	}
+	expected := next.Versions.Of(color)
+	op.Roster.WithLock(func(r *roster.Roster) {
+		for service, version := range r.Versions(next, color) {
+			expected[service] = cmp.Or(expected[service], version)
+		}
+	})
 }
 
 // warnAboutBacklog names the reported backlogs that a colour that is being opened takes over with its first share.

@@ -1,6 +1,7 @@
 package settings
 
 import (
+	"github.com/bluegreen-go/bluegreen/control/internal/difference"
 	"github.com/bluegreen-go/bluegreen/internal/inventory"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -26,6 +27,10 @@ type Course struct {
 	// TestsLoad means that the shares test whether the stable colour can carry all work. The queues that Ramps selects
 	// then follow the share. All other consumers, workers and jobs leave the other colour while its share is 0.
 	TestsLoad bool
+	// IsUnchanged selects the services that belong to their teams, and may have any version; nil: none.
+	IsUnchanged func(service string) bool
+	// Offered lists what a replaced release has added. The new code may still need it.
+	Offered []difference.Difference
 	// IsWaived selects the entries of [sdk.Channel.Waived]. It must not be nil.
 	IsWaived func(service string, color sdk.Color) bool
 }
@@ -57,7 +62,38 @@ func (s *Settings) WithCourse(ch *sdk.Channel) *sdk.Channel {
 		ch.Zero = nil
 	}
 	SetWaived(ch, s.Course.IsWaived)
+	AllowAnyVersion(ch, s.IsUnchanged)
 	return ch
+}
+
+// IsUnchanged reports whether a service belongs to its team. See [Course.IsUnchanged].
+func (s *Settings) IsUnchanged(service string) bool {
+	if s.Course == nil || s.Course.IsUnchanged == nil {
+		return false
+	}
+	return s.Course.IsUnchanged(service)
+}
+
+// AllowAnyVersion makes a document accept all versions of the selected services.
+func AllowAnyVersion(ch *sdk.Channel, isSelected func(service string) bool) {
+	if ch.Versions == nil {
+		return
+	}
+	for _, color := range sdk.Colors {
+		for service := range ch.Versions.Of(color) {
+			if isSelected(service) {
+				ch.Versions.Of(color)[service] = ""
+			}
+		}
+	}
+}
+
+// Differences returns how a colour differs from the other one, and from the code of a replaced release.
+func (s *Settings) Differences(c *difference.Comparison, color sdk.Color) []difference.Difference {
+	if s.Course == nil || s.Course.Back {
+		return c.List(color)
+	}
+	return append(c.List(color), c.Dropped(color, s.Course.Offered)...)
 }
 
 // SetWaived replaces [sdk.Channel.Waived] in place. isWaived may read the previous value.

@@ -60,7 +60,9 @@ func checkColorMayBeTakenOut(prev, next *sdk.Channel, color sdk.Color, proof Pro
 // continuesWithNewRelease reports whether next begins another release in the active channel, with additional
 // services that the channel has claimed.
 func continuesWithNewRelease(prev, next *sdk.Channel, proof Proof) bool {
-	return proof.Claimed && next.Release.ID != prev.Release.ID && !slices.ContainsFunc(prev.Services, func(s string) bool { return !next.Has(s) })
+	hasNewRecord := next.Release.Fence > prev.Release.Fence && !next.Release.ByHand // a replacement may keep the name
+	isAnother := next.Release.ID != prev.Release.ID || hasNewRecord
+	return proof.Claimed && isAnother && !slices.ContainsFunc(prev.Services, func(s string) bool { return !next.Has(s) })
 }
 
 // HaveSameServices reports whether both documents list the same services, in any order.

@@ -31,6 +31,7 @@ const previewTimeout = 5 * time.Second
 // previewResult is the result of plan in JSON and YAML.
 type previewResult struct {
 	Plan          *plan.Plan           `json:"plan"`
+	Services      timeline.Services    `json:"services,omitzero"`
 	Steps         []plan.Step          `json:"steps"`
 	Forecast      *foresight.Forecast  `json:"forecast"`
 	Config        []configfile.Preview `json:"config,omitempty"`
@@ -42,8 +43,9 @@ func newPlanCommand(g *session.Globals) *cobra.Command {
 	offline, only := false, ""
 	cmd := &cobra.Command{
 		Use: "plan FILE", Short: "Show the steps of a plan, their likely duration, and risks",
-		Long: `This command shows what apply would do: the steps, their likely duration, where an operator
-must decide, what the ramp can detect at the current traffic, and the risks. It reads the
+		Long: `This command shows what apply would do: the versions that change, the steps, their likely
+duration, where an operator must decide, what the ramp can detect at the current traffic, and
+the risks. During a release, it shows the versions that apply --replace would give. It reads the
 channel and its processes; without Nacos, or with --offline, it reads only the file. It changes
 nothing.`,
 		Example: "bluegreen plan release.yaml\nbluegreen plan release.yaml --offline --stage production",
@@ -102,12 +104,18 @@ func previewPlan(ctx context.Context, client *session.Client, stage *input.Stage
 	}
 	f.Risks = append(f.Risks, risks...)
 	result := previewResult{Plan: p, Steps: p.Steps(), Forecast: f, OfflineReason: unknown}
-	if unknown == "" && len(p.Config) > 0 {
-		err = client.WithStore(ctx, func(s *store.Store, _ *connect.Connection) (err error) {
-			result.Config, err = configfile.NewPreviews(ctx, run.NewRunner(s, client.ConfigFilesOption(stage.ConfigFiles)), p)
-			return err
-		})
+	if unknown != "" {
+		result.Services = f.Timeline.Services
+		return result, nil
 	}
+	err = client.WithStore(ctx, func(s *store.Store, _ *connect.Connection) (err error) {
+		releases := run.NewRunner(s, client.ConfigFilesOption(stage.ConfigFiles))
+		if result.Services, err = releases.PreviewServices(ctx, stage.PlanText, stage.Stage); err != nil {
+			return err
+		}
+		result.Config, err = configfile.NewPreviews(ctx, releases, p)
+		return err
+	})
 	return result, err
 }
 
@@ -152,6 +160,9 @@ func printForecast(out *printer.Printer, result previewResult) {
 	}
 	for i := range result.Config {
 		result.Config[i].Write(out.Stdout)
+	}
+	if printer.WriteServices(out.Stdout, result.Services); len(result.Services.Rows) > 0 {
+		out.Printf("\n")
 	}
 	printSteps(out, p, f)
 	printStepConditions(out, f)

@@ -29,7 +29,7 @@ type applyFlags struct {
 }
 
 func (f *applyFlags) addBeginFlags(cmd *cobra.Command) {
-	cmd.Flags().BoolVar(&f.shouldReplace, "replace", false, "replace the channel's release if it is aborted, paused, has failed or has no runner")
+	cmd.Flags().BoolVar(&f.shouldReplace, "replace", false, "replace the channel's release if it is aborted, paused, has failed or has no runner, or if this plan changes its versions")
 	cmd.Flags().DurationVar(&f.otherReleaseTimeout, "wait", 0, "how long to wait for another release that uses the channel or one of its services")
 }
 
@@ -52,6 +52,7 @@ In a pipeline, add --fail-fast: apply then exits 10 when the release is aborted 
 instead of waiting for an operator. --wait makes it wait for another release that uses the
 channel or one of its services. --replace starts a hotfix instead of a release that is aborted,
 paused, has failed or has no runner; the hotfix continues with the colour that is drained.
+A plan that keeps the release name and changes deploy.versions also replaces a running release.
 
 A plan with stages runs stage by stage. A stage starts after the previous one was completed with
 the same text; completed stages are skipped. --stage runs one stage only, even if the plan

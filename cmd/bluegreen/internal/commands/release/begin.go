@@ -10,10 +10,12 @@ import (
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/connect"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/exit"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/input"
+	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/printer"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/session"
 	"github.com/bluegreen-go/bluegreen/control/foresight"
 	"github.com/bluegreen-go/bluegreen/control/run"
 	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/control/timeline"
 	"github.com/bluegreen-go/bluegreen/control/view"
 	"github.com/bluegreen-go/bluegreen/internal/pause"
 	"github.com/bluegreen-go/bluegreen/internal/shell"
@@ -39,6 +41,9 @@ func (b *beginning) findStored(ctx context.Context) (*run.Record, error) {
 	if err != nil || rec.Release() != b.stage.Release || rec.Stage != b.stage.Stage || rec.State.Status == run.GivenUp {
 		return nil, nil
 	}
+	if b.flags.shouldReplace && rec.IsAmendedBy(b.stage.Plan) {
+		return nil, nil
+	}
 	warnings, err := b.releases.CheckRepeat(ctx, rec, b.stage.PlanText)
 	for _, text := range warnings {
 		b.client.Out.Logf("warning: %s\n", text)
@@ -53,7 +58,7 @@ func (b *beginning) begin(ctx context.Context) error {
 	case stage.IsManual && b.flags.stage == "" && !b.client.IsDryRun:
 		return fmt.Errorf("stage %s: %w: start the stage with --stage %s", stage.Stage, exit.ErrNeedsOperator, stage.Stage)
 	case b.flags.shouldReplace && b.client.IsDryRun:
-		return exit.Usagef("apply: --replace cannot be combined with --dry-run, because --replace may abort the release")
+		return exit.Usagef("apply: --replace cannot be combined with --dry-run, because --replace may abort the release; \"bluegreen plan\" shows what the replacement changes")
 	case b.flags.shouldReplace:
 		begin = b.releases.Replace
 	}
@@ -72,6 +77,7 @@ func (b *beginning) begin(ctx context.Context) error {
 	if rec.Facts.Warning != "" && b.client.IsDryRun { // otherwise the first line of the log has it
 		b.client.Out.Logf("warning: %s\n", rec.Facts.Warning)
 	}
+	printer.WriteServices(b.client.Out.Stderr, rec.Timeline(timeline.Input{}).Services)
 	b.logRisksWithoutRamp()
 	return nil
 }

@@ -31,10 +31,12 @@ run apply. It exits 0 when both colours have the old code. If it is interrupted 
 failed, run it again. In a release by hand, it shifts the traffic and deploys nothing.
 
 It also restores the configuration documents of the release. If one was edited after the release,
-it needs --force, which discards the edit.
+it needs --force, which discards the edit. It needs --force too if a released service has got
+another version or has left the channel since then, or if Nacos has lost the channel's rules.
 
-In a pipeline, name the release: the command then refuses to revert another one. With
---if-faulty, it leaves every other stop to an operator, and exits 0.`,
+In a pipeline, name the release: the command then refuses to revert another one. For an older
+release, it prints the versions that lead back. With --if-faulty, it leaves every other stop to
+an operator, and exits 0.`,
 		Example: `bluegreen rollback checkout --note "wrong totals"
 bluegreen rollback checkout --dry-run`,
 		Args: usage.RequireFirstArg("CHANNEL", 2),
@@ -76,7 +78,7 @@ func (r *rollback) execute(ctx context.Context) error {
 	case r.isConditional && (manual != nil || !rec.IsFaulty()):
 		return r.leaveUnchanged(fmt.Sprintf("no abort by a gate and no failed deployment needs a rollback; see \"bluegreen status %s\"", r.channel))
 	case isAnother:
-		return fmt.Errorf("rollback: %w: %s is not the last release of channel %s; nothing was changed; see \"bluegreen status %[3]s\"", run.ErrIllegal, r.release, r.channel)
+		return r.refuseOlderRelease(ctx)
 	case manual != nil:
 		return r.shiftByHand(ctx, manual)
 	case rec.State.Status == run.GivenUp && !rec.State.IsAbandoned:
@@ -111,6 +113,15 @@ func (r *rollback) execute(ctx context.Context) error {
 		return err
 	}
 	return nil
+}
+
+// refuseOlderRelease returns the error for a release that is not the last one, with the plan that undoes it.
+func (r *rollback) refuseOlderRelease(ctx context.Context) error {
+	remedy := fmt.Sprintf("see \"bluegreen status %s\"", r.channel)
+	if older, err := r.releases.Find(ctx, r.channel, r.release); err == nil && older.WayBack() != "" {
+		remedy = "to undo it, apply a plan with " + older.WayBack()
+	}
+	return fmt.Errorf("rollback: %w: %s is not the last release of channel %s; nothing was changed; %s", run.ErrIllegal, r.release, r.channel, remedy)
 }
 
 // leaveUnchanged says why --if-faulty rolls nothing back.

@@ -87,12 +87,13 @@ func printRelease(out *printer.Printer, b *view.Board) error {
 	if out.IsStructured() {
 		return cmp.Or(out.Encode(struct {
 			*run.Record
-			Unattended string          `json:"unattended,omitempty"`
-			Health     *gate.Health    `json:"health,omitempty"`
-			Harm       string          `json:"harm,omitempty"`
-			Faults     []store.Blocker `json:"faults,omitempty"`
-			Possible   []run.Input     `json:"possible,omitempty"`
-		}{b.Release.ForDisplay(), b.Unattended, b.Health, b.Harm, faults, b.Legal()}), result)
+			Unattended string            `json:"unattended,omitempty"`
+			Health     *gate.Health      `json:"health,omitempty"`
+			Harm       string            `json:"harm,omitempty"`
+			Faults     []store.Blocker   `json:"faults,omitempty"`
+			Possible   []run.Input       `json:"possible,omitempty"`
+			Services   timeline.Services `json:"services,omitzero"`
+		}{b.Release.ForDisplay(), b.Unattended, b.Health, b.Harm, faults, b.Legal(), b.Timeline.Services}), result)
 	}
 	printer.WriteSummary(out.Stdout, b)
 	for _, f := range faults {

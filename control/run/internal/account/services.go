@@ -1,0 +1,162 @@
+package account
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/control/gate"
+	"github.com/bluegreen-go/bluegreen/control/internal/fleet"
+	"github.com/bluegreen-go/bluegreen/control/internal/message"
+	"github.com/bluegreen-go/bluegreen/control/plan"
+	"github.com/bluegreen-go/bluegreen/control/run/internal/record"
+	"github.com/bluegreen-go/bluegreen/control/timeline"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// Texts of the table of services.
+var (
+	noteNew         = message.Declare("timeline.service.new", "new service")
+	noteRemoved     = message.Declare("timeline.service.removed", "removed")
+	noteJoins       = message.Declare("timeline.service.joins", "joins the channel")
+	noteLeaves      = message.Declare("timeline.service.leaves", "leaves the release, and gets its old code back")
+	noteReplaces    = message.Declare("timeline.service.replaces", "instead of %s")
+	notePatched     = message.Declare("timeline.service.patched", "changed outside the release")
+	noteUnchanged   = message.Declare("timeline.service.unchanged", "unchanged")
+	noteByScript    = message.Declare("timeline.service.by-script", "the deployment selects the version")
+	noteNotStarted  = message.Declare("timeline.service.not-started", "has not started on %s")
+	adviceLeave     = message.Declare("timeline.service.advice", "to continue without %s, remove its entry from deploy.versions and run apply --replace; for a fix, change the entry")
+	eventNotStarted = message.Declare("timeline.event.not-started", "not started on %s yet: %s")
+)
+
+// services returns the table of the services. health is the present verdict, or nil.
+func (a *account) services(health *gate.Health, users timeline.Users) (table timeline.Services) {
+	rec := *a.rec // other goroutines read the record
+	var late []string
+	if a.rules != nil && len(a.Status.Processes) > 0 {
+		rec.RecordPatches(a.Status)
+		late = lateServices(&rec, a.Reports)
+	}
+	results := rec.Results(health)
+	for _, name := range rec.KnownServices() {
+		row := describeService(&rec, name, results[name])
+		if slices.Contains(late, name) {
+			row.IsInTrouble = true
+			row.NoteText = noteNotStarted.New(message.Color(rec.Step().Color))
+		}
+		if row.Verdict == gate.Healthy && users.Suffer() { // two colours that fail alike pass their comparison
+			row.Verdict = gate.Undecided
+		}
+		if row.Note = row.NoteText.String(); row.IsChanged || row.Note != "" {
+			table.Rows = append(table.Rows, row)
+		} else {
+			table.Unchanged = append(table.Unchanged, name)
+		}
+	}
+	slices.SortStableFunc(table.Rows, func(x, y timeline.Service) int {
+		return cmp.Compare(urgency(y, results[y.Name]), urgency(x, results[x.Name]))
+	})
+	if len(table.Rows) > 0 && table.Rows[0].IsInTrouble {
+		table.Advice = adviseToLeave(&rec, table.Rows[0].Name)
+	}
+	return table
+}
+
+// urgency orders the rows. The cause of a fault comes before the callers that pass it on.
+func urgency(row timeline.Service, result record.Result) int {
+	switch {
+	case result.IsCause:
+		return 3
+	case row.IsInTrouble:
+		return 2
+	case row.Note != "":
+		return 1
+	}
+	return 0
+}
+
+func describeService(rec *record.Record, name string, result record.Result) timeline.Service {
+	c := rec.ChangeOf(name)
+	row := timeline.Service{Name: name, From: c.From, To: c.To, IsChanged: c.IsChanged, Calls: result.Calls, Failed: result.Failed, Verdict: result.Verdict}
+	row.IsInTrouble = result.Verdict == gate.Worse || result.Verdict == gate.Different
+	before := cmp.Or(rec.Facts.Before[name], c.From)
+	replaced, wasChanged := rec.ReplacedVersion(name)
+	isAmended := wasChanged && replaced != c.To
+	switch p := rec.ParsedPlan(); {
+	case c.IsRemoved:
+		row.NoteText = noteRemoved.New()
+	case c.IsNew:
+		row.NoteText = noteNew.New()
+	case slices.Contains(p.Add, name):
+		row.NoteText = noteJoins.New()
+	case !c.IsChanged && rec.IsPatched(name):
+		row.From, row.NoteText = before, notePatched.New()
+	case isAmended && !p.Deploys(name):
+		row.From, row.NoteText = replaced, noteLeaves.New()
+	case c.IsChanged && c.To == "":
+		row.NoteText = noteByScript.New()
+	case isAmended && replaced != "":
+		row.NoteText = noteReplaces.New(replaced)
+	case !c.IsChanged && row.IsInTrouble:
+		row.NoteText = noteUnchanged.New()
+	}
+	return row
+}
+
+// adviseToLeave says how the release continues without a service; zero if its plan offers no such way.
+func adviseToLeave(rec *record.Record, service string) message.Message {
+	c := rec.ChangeOf(service)
+	hasOldVersion := c.IsChanged && !c.IsNew
+	isEnding := rec.State.Over() || rec.State.IsRollback()
+	if !rec.ListsVersions() || !hasOldVersion || isEnding {
+		return message.Message{}
+	}
+	return adviceLeave.New(service)
+}
+
+// lateServices returns the services of the present deployment that have no process with their wanted version.
+func lateServices(rec *record.Record, reports []sdk.Report) (late []string) {
+	step := rec.Step()
+	if step.Kind != plan.DeployTo || len(reports) == 0 {
+		return nil
+	}
+	wants := rec.Code.Of(step.Color).Wants
+	hasStarted := map[string]bool{}
+	for _, m := range fleet.ListProcesses(reports) {
+		if p := m.Process(); p.Color == step.Color && p.Lane == "" {
+			wanted := cmp.Or(rec.ChangeOf(p.Service).Version(wants), p.Version)
+			hasStarted[p.Service] = hasStarted[p.Service] || p.Version == wanted || p.IsVersionHidden()
+		}
+	}
+	return slices.DeleteFunc(rec.KnownServices(), func(service string) bool {
+		return hasStarted[service] || !rec.AwaitsStartOf(service, step.Color)
+	})
+}
+
+// startPause is how long no further service of a deployment has started when the log names the missing ones.
+const startPause = 10 * time.Second
+
+// startWatch finds the services that a deployment waits for. The zero value is ready.
+type startWatch struct {
+	late   []string
+	since  time.Time
+	isTold bool
+}
+
+// ObserveStarts returns an event if services have not started with their listed version, and no other one has for a while.
+func (n *Narrator) ObserveStarts(rec *record.Record, reports []sdk.Report, now time.Time) []timeline.Event {
+	w := &n.starts
+	if !rec.ListsVersions() {
+		return nil
+	}
+	if late := lateServices(rec, reports); !slices.Equal(late, w.late) {
+		*w = startWatch{late: late, since: now}
+	}
+	if len(w.late) == 0 || w.isTold || now.Sub(w.since) < startPause {
+		return nil
+	}
+	w.isTold = true
+	text := eventNotStarted.New(message.Color(rec.Step().Color), strings.Join(w.late, ", "))
+	return []timeline.Event{newEvent(now, timeline.Runner, message.Join(text, adviseToLeave(rec, w.late[0])))}
+}

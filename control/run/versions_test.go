@@ -1,0 +1,277 @@
+package run
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/control/timeline"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// train is a channel of three services, with a deployer that knows only the versions of each call. Each service has v1.
+type train struct {
+	*testCluster
+	calls []string
+}
+
+// neverStarts is a version whose process does not come up.
+const neverStarts = "broken"
+
+func withTrain(t *testing.T, f func(t *testing.T, w *train)) {
+	t.Helper()
+	withCluster(t, func(t *testing.T, cluster *testCluster) {
+		w := &train{testCluster: cluster}
+		w.patch("search", "v1")
+		w.setServices("order", "payment", "search")
+		f(t, w)
+	})
+}
+
+func (w *train) setServices(services ...string) {
+	w.t.Helper()
+	if _, err := w.newStore().Configure(w.t.Context(), "checkout", store.Basics{Services: services}); err != nil {
+		w.t.Fatal(err)
+	}
+	time.Sleep(time.Minute)
+}
+
+func versionsPlan(release, versions string) string {
+	return strings.Replace(withReleaseName(quickPlan, release), "none", "none, versions: {"+versions+"}", 1) + "verify: {manual: true}\n"
+}
+
+// Deploy implements Deployer.
+func (w *train) Deploy(_ context.Context, d Deployment) error {
+	call := d.Color.String()
+	for _, service := range slices.Sorted(maps.Keys(d.Versions)) {
+		call += " " + service + "=" + d.Versions[service]
+		w.restart(service, d.Color, d.Versions[service])
+	}
+	for _, service := range d.Remove {
+		call += " -" + service
+		w.restart(service, d.Color, neverStarts)
+	}
+	w.calls = append(w.calls, call)
+	return nil
+}
+
+func (w *train) restart(service string, color sdk.Color, version string) {
+	key := service + "/" + color.String()
+	if old := w.clients[key]; old != nil {
+		_ = old.Shutdown(context.Background())
+		delete(w.clients, key)
+	}
+	if version != neverStarts {
+		w.startProcess(service, color, version)
+	}
+}
+
+// patch restarts a service outside any release.
+func (w *train) patch(service, version string) {
+	for _, color := range sdk.Colors {
+		w.restart(service, color, version)
+		time.Sleep(30 * time.Second)
+	}
+}
+
+func (w *train) apply(text string, status Status) *Record {
+	w.t.Helper()
+	if _, err := w.newRunner().Replace(w.t.Context(), text, ""); err != nil {
+		w.t.Fatal(err)
+	}
+	return w.runExpectingStatus(status, WithDeployer(w))
+}
+
+func (w *train) submit(in Input, status Status) *Record {
+	w.t.Helper()
+	if _, err := w.newRunner().Submit(w.t.Context(), "checkout", in, ""); err != nil {
+		w.t.Fatal(err)
+	}
+	return w.runExpectingStatus(status, WithDeployer(w))
+}
+
+func (w *train) release(name, versions string) *Record {
+	w.t.Helper()
+	w.apply(versionsPlan(name, versions), Waiting)
+	defer func() { w.calls = nil }()
+	return w.submit(Continue, Completed)
+}
+
+// wantCalls checks the calls of the deployer since the last check.
+func (w *train) wantCalls(want ...string) {
+	w.t.Helper()
+	if !slices.Equal(w.calls, want) {
+		w.t.Errorf("got the calls %q, want %q", w.calls, want)
+	}
+	w.calls = nil
+}
+
+func wantServiceTable(t *testing.T, services timeline.Services, want string) {
+	t.Helper()
+	var rows []string
+	for _, s := range services.Rows {
+		rows = append(rows, strings.TrimSpace(fmt.Sprintf("%s %s>%s %s", s.Name, s.From, s.To, s.Note)))
+	}
+	if got := fmt.Sprint(strings.Join(rows, "; "), " ", services.Unchanged); got != want {
+		t.Errorf("got the table %q, want %q", got, want)
+	}
+}
+
+func TestOnlyDifferingVersionsAreDeployed(t *testing.T) {
+	for _, batches := range []string{"", ", batches: {}"} {
+		withTrain(t, func(t *testing.T, w *train) {
+			text := strings.Replace(versionsPlan("r1", "order: 1.10, payment: v1"), "none", "none"+batches, 1)
+			wantServiceTable(t, w.apply(text, Waiting).Timeline(timeline.Input{}).Services, "order v1>1.10 [payment search]")
+			w.submit(Continue, Completed)
+			w.submit(Rollback, GivenUp)
+			w.wantCalls("blue order=1.10", "green order=1.10", "green order=v1", "blue order=v1")
+		})
+	}
+}
+
+func TestOneChangedLineRestartsOneService(t *testing.T) {
+	for name, tt := range map[string]struct{ versions, table, blue, green string }{
+		"hotfix":     {"order: v2, payment: v3", "payment v1>v3 instead of v2; order v1>v2 [search]", "payment=v3", "order=v2 payment=v3"},
+		"leaves":     {"order: v2", "payment v2>v1 leaves the release, and gets its old code back; order v1>v2 [search]", "payment=v1", "order=v2"},
+		"joins":      {"order: v2, payment: v2, search: v2", "order v1>v2; payment v1>v2; search v1>v2 []", "search=v2", "order=v2 payment=v2 search=v2"},
+		"new member": {"order: v2, payment: v2, coupon: v2", "coupon v1>v2 joins the channel; order v1>v2; payment v1>v2 [search]", "coupon=v2", "coupon=v2 order=v2 payment=v2"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withTrain(t, func(t *testing.T, w *train) {
+				w.patch("coupon", "v1")
+				before := w.formatVersions()
+				w.apply(versionsPlan("r1", "order: v2, payment: v2"), Waiting)
+				w.writeHeartbeat()
+				w.calls = nil
+				table, err := w.newRunner().PreviewServices(t.Context(), versionsPlan("r1", tt.versions), "")
+				if err != nil {
+					t.Fatal(err)
+				}
+				wantServiceTable(t, table, tt.table)
+				w.apply(versionsPlan("r1", tt.versions), Waiting) // it needs a new acceptance
+				w.submit(Continue, Completed)
+				w.wantCalls("blue "+tt.blue, "green "+tt.green)
+				if w.submit(Rollback, GivenUp); w.formatVersions() != before {
+					t.Errorf("after the rollback: got %s, want %s", w.formatVersions(), before)
+				}
+			})
+		})
+	}
+}
+
+func TestServiceLeavesAfterTheAcceptance(t *testing.T) {
+	withTrain(t, func(t *testing.T, w *train) {
+		w.apply(versionsPlan("r1", "order: v2, payment: v2")+"balance: {steps: [25], manual: true}\n", Waiting)
+		w.submit(Continue, Waiting)
+		w.calls = nil
+		w.apply(versionsPlan("r1", "order: v3, payment: v2"), Waiting)
+		w.apply(versionsPlan("r1", "order: v3"), Waiting)
+		w.submit(Continue, Completed)
+		w.wantCalls("green order=v3", "green payment=v1", "blue order=v3 payment=v1")
+	})
+}
+
+func TestServiceThatDoesNotStartIsNamedAndLeftBehind(t *testing.T) {
+	withTrain(t, func(t *testing.T, w *train) {
+		if _, err := w.newRunner().Begin(t.Context(), versionsPlan("r1", "order: v2, payment: "+neverStarts)); err != nil {
+			t.Fatal(err)
+		}
+		var toldAt time.Time
+		rec := w.runExpectingStatus(Failed, WithDeployer(w), WithEventObserver(func(e timeline.Event) {
+			if strings.Contains(e.String(), "not started on blue yet: payment; to continue without payment") {
+				toldAt = e.At
+			}
+		}))
+		if after := toldAt.Sub(rec.Log[len(rec.Log)-2].At); toldAt.IsZero() || after > 31*time.Second {
+			t.Errorf("payment was named %s after the deployment began", after)
+		}
+		w.apply(versionsPlan("r1", "order: v2"), Waiting)
+		w.wantCalls("blue order=v2 payment=broken", "blue payment=v1")
+	})
+}
+
+// A tool may keep the old processes while it tries to start new ones. Only another call ends that.
+func TestUnfinishedRequestIsCancelled(t *testing.T) {
+	for name, next := range map[string]func(*train){
+		"rollback": func(w *train) { w.submit(Rollback, GivenUp) },
+		"leaves":   func(w *train) { w.apply(versionsPlan("r1", ""), Waiting) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			withTrain(t, func(t *testing.T, w *train) {
+				_, _ = w.newRunner().Begin(t.Context(), versionsPlan("r1", "order: v2"))
+				w.runExpectingStatus(Failed, WithDeployer(deployFunc(func(Deployment) error { return nil })))
+				next(w)
+				w.wantCalls("blue order=v1")
+			})
+		})
+	}
+}
+
+func TestUnchangedServiceBelongsToItsTeam(t *testing.T) {
+	for _, line := range []string{"", ", search: v1"} {
+		withTrain(t, func(t *testing.T, w *train) {
+			w.apply(versionsPlan("r1", "order: v2"+line), Waiting)
+			w.patch("search", "p1")
+			w.apply(versionsPlan("r1", "order: v3"+line), Waiting)
+			w.restart("search", sdk.Green, "p2") // the release ends in the middle of a rolling restart
+			rec := w.submit(Continue, Completed)
+			if rows := rec.Timeline(timeline.Input{}).Services.Rows; len(rows) != 2 || rows[1].To != "p2" || rows[1].Note != "changed outside the release" {
+				t.Errorf("got %+v, want a note on search", rows)
+			}
+			w.submit(Rollback, GivenUp)
+			w.wantCalls("blue order=v2", "blue order=v3", "green order=v3", "green order=v1", "blue order=v1")
+		})
+	}
+}
+
+func TestListedVersionReachesBothColors(t *testing.T) {
+	withTrain(t, func(t *testing.T, w *train) {
+		w.restart("search", sdk.Green, "v2")
+		time.Sleep(time.Minute)
+		w.apply(versionsPlan("r1", "search: v2"), Waiting)
+		w.submit(Continue, Completed)
+		w.wantCalls("blue search=v2")
+		if _, err := w.newRunner().Begin(t.Context(), versionsPlan("r2", "search: v2")); !errors.Is(err, ErrUnchanged) {
+			t.Errorf("got %v, want %v", err, ErrUnchanged)
+		}
+	})
+}
+
+func TestBadListIsRefusedBeforeTheAbort(t *testing.T) {
+	withTrain(t, func(t *testing.T, w *train) {
+		w.patch("search", "")
+		w.patch("mail", "v1")
+		_, _ = w.newStore().Create(t.Context(), "other", []string{"mail"})
+		waiting := w.apply(versionsPlan("r1", "order: v2"), Waiting)
+		for versions, want := range map[string]string{
+			"ordre: v2":   "service ordre is not in channel checkout",
+			"gateway: v2": "has no blue or green process",
+			"search: v2":  "service search reports no version",
+			"mail: v2":    "service mail belongs to channel other",
+		} {
+			_, err := w.newRunner().Replace(t.Context(), versionsPlan("r1", versions), "")
+			wantIllegalInputError(t, err, want)
+		}
+		if rec, _ := w.newRunner().Get(t.Context(), "checkout"); rec.Revision != waiting.Revision {
+			t.Errorf("the release has changed: %+v", rec.State)
+		}
+	})
+}
+
+func TestVersionsWithAddedAndRemovedServices(t *testing.T) {
+	withTrain(t, func(t *testing.T, w *train) {
+		w.apply(versionsPlan("r1", "points: v5")+"add: [points]\nremove: [search]\n", Waiting)
+		const want = `versions: {search: "v1"} in deploy, and add: [search], and remove: [points]`
+		if got := w.submit(Continue, Completed).WayBack(); got != want {
+			t.Errorf("got %s, want %s", got, want)
+		}
+		w.submit(Rollback, GivenUp)
+		w.wantCalls("blue points=v5 -search", "green points=v5 -search", "green search=v1 -points", "blue search=v1 -points")
+	})
+}
