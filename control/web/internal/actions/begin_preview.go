@@ -8,7 +8,9 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/foresight"
 	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/control/plan"
+	"github.com/bluegreen-go/bluegreen/control/run"
 	"github.com/bluegreen-go/bluegreen/control/view"
+	"github.com/bluegreen-go/bluegreen/control/web/internal/render"
 	"github.com/bluegreen-go/bluegreen/internal/input/fields"
 	"github.com/bluegreen-go/bluegreen/internal/input/value"
 )
@@ -16,7 +18,8 @@ import (
 // preview is the forecast for a plan, with messages that the page can translate.
 type preview struct {
 	*foresight.Forecast
-	Risks []riskView // those of the forecast, and those that only the panel finds
+	Risks    []riskView // those of the forecast, and those that only the panel finds
+	Services render.ServicesView
 }
 
 type riskView struct {
@@ -44,7 +47,11 @@ func (h *BeginHandler) newPreview(ctx context.Context, p *plan.Plan, text string
 		text, remedy := r.Messages()
 		risks = append(risks, riskView{r.Field, text, remedy})
 	}
-	return &preview{forecast, append(risks, typoRisks(text)...)}, nil
+	services, err := run.NewRunner(h.Store).PreviewServices(ctx, text, p.Stage)
+	if err != nil {
+		return nil, err
+	}
+	return &preview{forecast, append(risks, typoRisks(text)...), render.NewServicesView(p.Channel, services)}, nil
 }
 
 var (

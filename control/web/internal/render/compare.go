@@ -97,7 +97,7 @@ func (v *Views) addLoads(out *compareView, c *state.Channel, row int, a timeAxis
 	if row > 0 || !c.Doc.IsActive() {
 		return
 	}
-	rows := rankServices(last, c.Doc.Services, h)
+	rows := rankServices(last, c.Doc.Services, h, releasedServices(c).Rows)
 	out.OmittedCount = len(rows) - maxComparedServices
 	for _, i := range rows[:min(len(rows), maxComparedServices)] {
 		r := compareRow{Service: c.Doc.Services[i-1]}

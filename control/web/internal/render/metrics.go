@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/bluegreen-go/bluegreen/control/gate"
+	"github.com/bluegreen-go/bluegreen/control/timeline"
 	"github.com/bluegreen-go/bluegreen/control/web/internal/state"
 )
 
@@ -30,12 +31,15 @@ func comparedMetrics() []metric {
 }
 
 // rankServices returns the rows of the services. Services in which the new code is worse come first,
-// then those with more requests. h may be nil.
-func rankServices(m state.LoadSample, services []string, h *gate.Health) []int {
+// then those that the release changes, each with the busiest first. h may be nil.
+func rankServices(m state.LoadSample, services []string, h *gate.Health, released []timeline.Service) []int {
 	rows := make([]int, 0, len(m.Rows))
 	place, rate := make([]int, len(m.Rows)), make([]float64, len(m.Rows))
 	for i := 1; i < len(m.Rows); i++ {
 		rows, place[i] = append(rows, i), math.MaxInt
+		if slices.ContainsFunc(released, func(s timeline.Service) bool { return s.Name == services[i-1] }) {
+			place[i]--
+		}
 		if h != nil {
 			if at := slices.IndexFunc(h.Findings, func(f gate.Finding) bool { return f.Service == services[i-1] }); at >= 0 {
 				place[i] = at

@@ -222,7 +222,7 @@ func newColorView(c *state.Channel, color sdk.Color) colorView {
 			out.ProcessCount++
 		}
 	}
-	out.Versions = view.Versions(c.Board.Processes, color)
+	out.Versions = describeVersions(c.Board.Processes, color)
 	for _, cert := range c.Board.Certificates {
 		switch {
 		case cert.Color != color:
