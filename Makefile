@@ -105,7 +105,7 @@ upstream: ## The adapters with the newest dubbo-go, nacos-sdk-go and grpc-go; DU
 world: ## Whole releases with random faults on a virtual clock; SEED=1 N=300, or STORY='outage/40s@deploy-blue'
 	@mkdir -p bin/journals
 	$(GO) test -vet=off -c -o bin/stories ./cmd/bluegreen/internal/stories
-	bin/stories -test.run 'TestRandomStories$(if $(STORY),,|TestColoursThatDiffer)' -seed $(SEED) -n $(N) -story '$(STORY)' -journals bin/journals
+	bin/stories -test.run 'TestRandomStories$(if $(STORY),,|TestRandomTrains|TestColoursThatDiffer)' -seed $(SEED) -n $(N) -story '$(STORY)' -journals bin/journals
 
 journeys: ## Releases as users run them: the built command, real processes, default gates; ROWS=short
 	BLUEGREEN_JOURNEYS=$(ROWS) $(GO) test -vet=off -count=1 -v -parallel 10 -timeout 1h -skip TestQuickRelease ./internal/test/journey

@@ -33,15 +33,27 @@ func (s *Story) services() []string {
 	if s.Chain.Layers > 0 {
 		return s.Chain.services()
 	}
+	if s.Train > 0 {
+		return slices.Concat(allServices, s.tail())
+	}
 	return allServices[:s.Services]
 }
 
-func (s *Story) lastService() string { return s.services()[len(s.services())-1] }
+// lastService returns the service that has the database, the consumers and the jobs.
+func (s *Story) lastService() string {
+	if s.Train > 0 {
+		return "stock"
+	}
+	return s.services()[len(s.services())-1]
+}
 
 // calleesOf returns the services that a service calls, side by side.
 func (s *Story) calleesOf(service string) []string {
 	if s.Chain.Layers > 0 {
 		return s.Chain.calleesOf(service)
+	}
+	if s.Train > 0 {
+		return s.calleesInTrain(service)
 	}
 	var callees []string
 	switch service {
@@ -154,7 +166,7 @@ func (p *process) handleCall(ctx context.Context, id string) int {
 	}
 	var calls sync.WaitGroup
 	var hasFailed atomic.Bool
-	for i, service := range slices.Backward(p.callees()) {
+	for i, service := range slices.Backward(slices.DeleteFunc(slices.Clone(p.callees()), p.world.skipsCall)) {
 		send := func() {
 			if !p.send(ctx, &call{request: c.request, service: service}, p.callers[service], callTimeout) {
 				hasFailed.Store(true)

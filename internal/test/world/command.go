@@ -55,15 +55,18 @@ func (w *world) running(names ...string) []*command {
 	return slices.DeleteFunc(slices.Clone(w.operator.commands), func(c *command) bool { return !slices.Contains(names, c.name) })
 }
 
-// writePlan returns the path of the plan that releases a version.
+// writePlan returns the path of the plan that releases a version. In a train, that is only the name of the release.
 func (w *world) writePlan(version string) string {
 	lines := []string{fmt.Sprintf("apiVersion: bluegreen/v1\nchannel: %s\nrelease: %s\nfirst: blue", channelName, version), cmp.Or(w.Plan, ramps[w.Ramp])}
-	switch w.Deploy {
-	case deployNothing:
-	case deployInBatches:
-		lines = append(lines, "deploy: {url: http://"+deployHost+"/, batches: {}}")
-	default:
-		lines = append(lines, "deploy: {url: http://"+deployHost+"/}")
+	deploy := []string{"url: http://" + deployHost + "/"}
+	if w.Deploy == deployInBatches {
+		deploy = append(deploy, "batches: {}")
+	}
+	if w.Train > 0 {
+		deploy = append(deploy, w.versionsField(w.wishes.lastPlan()))
+	}
+	if w.Deploy != deployNothing {
+		lines = append(lines, "deploy: {"+strings.Join(deploy, ", ")+"}")
 	}
 	for _, work := range w.workloads {
 		lines = append(lines, work.planLines(version))

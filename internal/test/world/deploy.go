@@ -78,6 +78,9 @@ func (w *world) serveDeployment(out http.ResponseWriter, in *http.Request) error
 func (w *world) beginDeployment(ctx context.Context, d *run.Deployment) error {
 	w.judge.onDeployment(d.Color)
 	w.checkServices(d)
+	if w.Train > 0 {
+		w.judge.checkRestarts(d)
+	}
 	if d.Restore {
 		w.reach("restore-" + d.Color.String())
 	} else {
@@ -100,11 +103,11 @@ func (w *world) deploy(ctx context.Context, d *run.Deployment) error {
 			return errors.New("the disk is full")
 		}
 		version := d.Release
-		if d.Restore {
-			version = d.Versions[service]
+		if d.Restore || w.Train > 0 {
+			version = w.codeOf(service, d.Versions[service])
 		}
 		if version == "" {
-			w.judge.breaks(reversible, "the deployment does not name the old version of %s", service)
+			w.judge.breaks(reversible, "the deployment does not name a version of %s", service)
 			version = oldVersion
 		}
 		awaitExits(ctx, w.install(group{service, d.Color}, version, d.Processes))

@@ -78,7 +78,9 @@ func (w *world) addWorkloads() {
 	if needed := changes[w.Differs].work; needed != "" && !slices.Contains(w.Work, needed) {
 		w.Work = append(slices.Clip(w.Work), needed)
 	}
-	w.workloads = []workload{membership{w}}
+	if w.Train == 0 { // its events change the members
+		w.workloads = []workload{membership{w}}
+	}
 	if w.Gate != "" {
 		w.workloads = append(w.workloads, &gatedJob{world: w, hasRun: map[int64]bool{}})
 	}

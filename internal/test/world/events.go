@@ -54,6 +54,15 @@ func eventKinds() map[string]eventKind {
 		// Story.drawGuarded draws this.
 		"kill-guard": {happen: (*world).killGuard},
 
+		// DrawTrain draws these.
+		"hotfix": {happen: changeLine(fixVersion)},
+		"leave":  {happen: changeLine("")},
+		"join":   {happen: changeLine(newVersion)},
+		"back":   {isOrderly: true, happen: changeLine(oldVersion)},
+		"patch":  {isOrderly: true, happen: (*world).patch},
+		"move":   {isOrderly: true, happen: (*world).move},
+		"undo":   {happen: (*world).undo},
+
 		"fail-deploy": {weight: 2, happen: func(w *world, _ Event) { w.deployer.mustFail.Store(true) }},
 		"kill-runner": {weight: 3, happen: (*world).killRunners},
 		"cut-runner":  {weight: 1, happen: (*world).cutRunners},

@@ -56,7 +56,7 @@ type fleet struct {
 
 func (w *world) startFleet() {
 	w.fleet.templates = map[group]string{}
-	for _, service := range w.servicesOf(w.programOf(oldVersion)) {
+	for _, service := range slices.Concat(w.servicesOf(w.programOf(oldVersion)), w.neighbors()) {
 		for i := range 2 * w.Processes {
 			w.addHost(group{service, sdk.Colors[i%2]})
 		}

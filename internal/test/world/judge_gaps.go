@@ -15,6 +15,9 @@ func (j *judge) checkNoGaps() {
 		if gap.Kind == string(census.PlainProducers) && strings.Contains(gap.Text.String(), "topic "+feedTopic+",") {
 			continue // the producer of the feed really has no SDK
 		}
+		if strings.Contains(gap.Text.String(), "calls "+looseService+", whose processes have colours but no channel") {
+			continue // that service of a train really has none
+		}
 		lacksSender := gap.Kind == string(census.PlainCallers) || gap.Kind == string(census.PlainProducers)
 		if !lacksSender || !j.hasSeenFault.Load() {
 			j.breaks(falseNotice, "%s", gap.Text)

@@ -30,6 +30,9 @@ func (j *judge) onChange(rec *run.Record, c run.Change) {
 	if c.Status == run.Aborting || rec.State.IsRollback() {
 		j.hasTurnedBack.Store(true)
 	}
+	if j.world.Train > 0 && len(rec.Log) == 1 {
+		j.onBegin(rec)
+	}
 	j.trackStops(rec, c)
 	j.trackMoves(rec, c)
 	j.checkCause(rec, c)
@@ -96,6 +99,23 @@ func (j *judge) checkEnd() {
 	if rules.IsActive() {
 		j.breaks(wrongEnd, "the channel is active after %s", state.StatusText())
 	}
+	var hasNewCode bool
+	if w.Train > 0 {
+		j.checkFinalVersions(state)
+		hasNewCode = w.fleet.installedOn(group{w.lastService(), sdk.Blue}) == newVersion
+	} else {
+		hasNewCode = slices.Contains(j.checkFinalCode(rules, state), newVersion)
+	}
+	if w.badCode.Load() == nil || !hasNewCode {
+		for _, work := range w.workloads {
+			work.judgeEnd()
+		}
+	}
+}
+
+// checkFinalCode checks that all services have one code, and returns the possible ones.
+func (j *judge) checkFinalCode(rules *sdk.Channel, state run.State) []string {
+	w := j.world
 	want := []string{oldVersion}
 	if state.Status == run.Completed {
 		want = []string{rules.Release.ID}
@@ -117,9 +137,5 @@ func (j *judge) checkEnd() {
 			want = []string{p.code()}
 		}
 	}
-	if w.badCode.Load() == nil || !slices.Contains(want, newVersion) {
-		for _, work := range w.workloads {
-			work.judgeEnd()
-		}
-	}
+	return want
 }

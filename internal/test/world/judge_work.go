@@ -29,7 +29,7 @@ func (j *judge) onWork(kind string, p *process, r *request) {
 		isCutOff = isCutOff || r.hasLostNacos.Load()
 		r.hasLostNacos.Store(isCutOff)
 	}
-	if p.host.color == sdk.Neutral {
+	if p.host.color == sdk.Neutral || j.world.isOutside(p) {
 		return
 	}
 	j.mu.Lock()
@@ -64,9 +64,12 @@ func (j *judge) isCutOff(p *process) bool {
 }
 
 func (j *judge) checkVersion(p *process, r *request) {
-	code := p.code()
-	if code == newVersion {
+	if p.code() == newVersion {
 		j.counts.LastNewCall = j.world.elapsed()
+	}
+	code := j.world.combinationOf(p)
+	if code == "" {
+		return
 	}
 	if r.first == nil {
 		if r.first, r.firstCode = p, code; time.Since(j.rulesSince) > convergenceTime {
@@ -151,6 +154,7 @@ func (j *judge) onRules(before, now *sdk.Channel) {
 	for _, color := range sdk.Colors {
 		if now.StageOf(color) != sdk.Out {
 			j.endDeployment(color)
+			j.world.wishes.onOpen(color)
 			j.isCertified = j.isCertified.With(color, false)
 			j.lastOpenRevision = j.lastOpenRevision.With(color, now.Revision)
 		}

@@ -81,7 +81,7 @@ func (p *process) main() (err error) {
 	h := p.host
 	log := slog.New(slog.NewTextHandler(output{h.name, p.link}, &slog.HandlerOptions{Level: slog.LevelWarn}))
 	p.App, err = bluegreen.Start(h.service,
-		bluegreen.WithIdentity(sdk.Identity{Service: h.service, Color: h.color, Version: p.version, Host: h.name, PID: 1, Boot: p.boot, Start: h.now()}),
+		bluegreen.WithIdentity(sdk.Identity{Service: h.service, Color: h.color, Version: p.world.label(h.service, p.version), Host: h.name, PID: 1, Boot: p.boot, Start: h.now()}),
 		bluegreen.WithNacos(nacos.Config{Address: p.link.address(), CacheDir: p.world.dir, Logger: log}),
 		bluegreen.WithClient(sdk.WithLogger(log), sdk.WithLastGoodFile(filepath.Join(p.world.dir, h.name, "rules.yaml"))))
 	if err != nil {

@@ -14,6 +14,7 @@ import (
 // The new code goes to blue first.
 type Story struct {
 	Services  int           // 1: the gateway calls order; 2: order calls stock; 3: the gateway also calls pay
+	Train     int           // if above 0, it replaces Services: so many services with versions of their own, see train.go
 	Processes int           // of each service and colour
 	Gateways  int           // processes outside the channel, which decide the requests
 	Entry     string        // outside, or inside: there are no gateways, and order is the entry and calls pay
@@ -92,7 +93,7 @@ func (s *Story) settings() []setting {
 		newSetting("guarded", &s.Guarded, word), newSetting("feed", &s.Feed, word), newSetting("delay", &s.Delay, time.ParseDuration),
 		newSetting("entry", &s.Entry, word), newSetting("protocol", &s.Protocol, word),
 		newSetting("ramp", &s.Ramp, word), newSetting("deploy", &s.Deploy, word), newSetting("differs", &s.Differs, word),
-		newSetting("gate", &s.Gate, word),
+		newSetting("gate", &s.Gate, word), newSetting("train", &s.Train, strconv.Atoi),
 		{"work", strings.Join(s.Work, ","), func(text string) error { s.Work = strings.Split(text, ","); return nil }},
 	}
 }
@@ -148,7 +149,7 @@ func (s Story) validate() error {
 	if s.Deploy == deployNothing && s.Differs != "" {
 		problems = append(problems, errors.New("story: differs needs a deployment"))
 	}
-	problems = append(problems, checkOneOf("difference", s.Differs, sortedKeys(changes)), s.validateGuarded())
+	problems = append(problems, checkOneOf("difference", s.Differs, sortedKeys(changes)), s.validateGuarded(), s.validateTrain())
 	if s.Feed != "" || s.hasEvent("burst") {
 		problems = append(problems, checkOneOf("feed", s.Feed, []string{feedSteady, feedBacklog, feedHeavy, feedRare}))
 	}

@@ -82,6 +82,7 @@ type world struct {
 	outside   outside
 	decay     decay
 	judge     judge
+	wishes    wishes
 	workloads []workload
 	broker    *broker // nil without the workload messages
 	feed      *feed   // nil without [Story.Feed]
@@ -145,10 +146,14 @@ func (w *world) run() Result {
 	w.nacos.init(w)
 	w.judge.init(w)
 	w.schedule.moments = map[string]time.Duration{}
+	w.wishes = wishes{plans: []map[string]string{w.firstLines()}, patched: map[string]bool{}, requested: map[group][]string{}}
 	w.addWorkloads()
 	w.startFleet()
 	time.Sleep(bootTime)
 	w.command("channel", "create", channelName, "--services", strings.Join(w.servicesOf(w.programOf(oldVersion)), ","))
+	if w.Train > 0 {
+		w.command("channel", "create", otherChannel, "--services", foreignService)
+	}
 	if w.Guarded != "" {
 		w.tasks.Go(w.superviseGuard)
 	}

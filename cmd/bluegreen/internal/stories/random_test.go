@@ -23,15 +23,20 @@ var (
 const attempts = 3
 
 // TestRandomStories is the program behind make world.
-func TestRandomStories(t *testing.T) {
-	if *countFlag == 0 {
+func TestRandomStories(t *testing.T) { tellRandomStories(t, world.Draw, *countFlag) }
+
+// TestRandomTrains has fewer stories, because each has many services and several releases.
+func TestRandomTrains(t *testing.T) { tellRandomStories(t, world.DrawTrain, *countFlag/5) }
+
+func tellRandomStories(t *testing.T, draw func(seed uint64) world.Story, count uint64) {
+	if count == 0 {
 		t.Skip("run make world")
 	}
 	var counts world.Counts
 	var durations []time.Duration
 	broken := map[string]int{}
-	for seed := *seedFlag; seed < *seedFlag+*countFlag; seed++ {
-		s, began := world.Draw(seed), time.Now()
+	for seed := *seedFlag; seed < *seedFlag+count; seed++ {
+		s, began := draw(seed), time.Now()
 		if *storyFlag != "" {
 			s = parse(t, *storyFlag)
 		}

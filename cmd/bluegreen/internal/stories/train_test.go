@@ -1,0 +1,41 @@
+package stories
+
+import (
+	"reflect"
+	"regexp"
+	"testing"
+
+	"github.com/bluegreen-go/bluegreen/control/run"
+	"github.com/bluegreen-go/bluegreen/internal/test/world"
+)
+
+func TestReleaseNights(t *testing.T) {
+	for name, tt := range map[string]struct {
+		story string
+		end   run.Status
+		says  string
+	}{
+		"hotfix":       {"bad:stock-fails@start hotfix:stock@aborted", run.Completed, `NOTE\n.* stock +2\.10 +2\.30 +instead of 2\.20`},
+		"left behind":  {"bad:stock-nostart@start leave:stock@deploy-blue+40s", run.Completed, `not started on blue yet: stock; to continue without stock`},
+		"joins":        {"join:coupon@share-blue undo@completed+30s", run.GivenUp, `coupon +6\.10 +6\.20 .*joins the channel`},
+		"later change": {"patch:order@completed+10s undo@completed+1m", run.Completed, `order went from "1\.10" to "1\.20", and now runs "1\.40"`},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := tell(t, parse(t, "train=5 processes=1 rate=4 ramp=quick "+tt.story), 1)
+			if r.Record.State.Status != tt.end || !regexp.MustCompile(tt.says).MatchString(r.Journal) {
+				t.Errorf("got %+v, want it %s, and the output %q", r.Record.State, tt.end, tt.says)
+			}
+			if r.Failed > r.Harmed {
+				t.Errorf("got %d failed requests, of which only %d have met bad code", r.Failed, r.Harmed)
+			}
+		})
+	}
+}
+
+func TestDrawnTrainsCanBeRepeated(t *testing.T) {
+	for seed := range uint64(200) {
+		if s := world.DrawTrain(seed); !reflect.DeepEqual(parse(t, s.String()), s) {
+			t.Errorf("seed %d: the text %q is another story", seed, s)
+		}
+	}
+}
