@@ -332,7 +332,11 @@ func isAnotherRelease(rec, next *record.Record) bool {
 // checkNotReplaced returns an error if the next record is that of a release which has replaced rec.
 func checkNotReplaced(rec, next *record.Record) error {
 	if isAnotherRelease(rec, next) && next.Replaces != nil && next.Replaces.Release == rec.Release() {
-		return fmt.Errorf("channel %s: release %s was replaced by %s: %w", rec.Channel, rec.Release(), next.Release(), sdk.ErrConflict)
+		successor := next.Release()
+		if successor == rec.Release() {
+			successor = "a plan with other versions"
+		}
+		return fmt.Errorf("channel %s: release %s was replaced by %s: %w", rec.Channel, rec.Release(), successor, sdk.ErrConflict)
 	}
 	return nil
 }
