@@ -4,21 +4,35 @@
 # With - as REGISTRY, each image keeps its name and gets the tag VERSION.
 # Further arguments go to kubectl. BLUE_GREEN_NACOS_ADDR names the Nacos of the release.
 #
-#   deploy: {command: deploy/kubernetes/set-image.sh registry.example 2.3.1 2.3.0 -n shop}
+#   deploy:
+#     command: deploy/kubernetes/set-image.sh registry.example -n shop
+#     versions: {order: 2.4.0, stock: 1.10}
 #
-# After give-up or rollback, each Deployment gets the image that it had before the release. The script
-# keeps that image in annotations. OLD is the tag for a Deployment that has lost them.
+# Each version is the tag of an image, and the processes must report it. After give-up or rollback,
+# each Deployment gets the image that it had before the release. The script keeps that image in annotations.
+#
+# A plan without versions passes VERSION and OLD after the registry: the new tag of all its services,
+# and the old tag for a Deployment that has lost its annotations.
 #
 # A service that the release removes is scaled to 0. For a service that it adds, create both
 # Deployments with 0 replicas. They get as many as their annotation bluegreen-go.github.io/replicas
 # says, or 1.
 set -eu
-if [ $# -lt 3 ]; then
-	echo "usage: $0 REGISTRY VERSION OLD [KUBECTL FLAGS]" >&2
+usage() {
+	echo "usage: $0 REGISTRY [VERSION OLD] [KUBECTL FLAGS]; without VERSION, the plan needs deploy.versions" >&2
 	exit 2
-fi
-registry=$1 new_version=$2 default_old_version=$3
-shift 3
+}
+[ $# -ge 1 ] || usage
+registry=$1 new_version='' default_old_version=''
+shift
+case ${1:--} in
+-*) ;;
+*)
+	[ $# -ge 2 ] || usage
+	new_version=$1 default_old_version=$2
+	shift 2
+	;;
+esac
 release=${BLUE_GREEN_RELEASE:-$new_version}
 prefix=bluegreen-go.github.io
 annotations='.metadata.annotations.bluegreen-go\.github\.io'
@@ -62,7 +76,9 @@ image_with_tag() {
 # select_new_code: sets next_version and next_image. Before the first change in a release, it also
 # saves the present code, so that a retry does not overwrite it.
 select_new_code() {
-	next_version=$new_version next_image=$(image_with_tag "$new_version")
+	next_version=${wanted:-$new_version}
+	[ -n "$next_version" ] || usage
+	next_image=$(image_with_tag "$next_version")
 	if [ "$saved_release" != "$release" ]; then
 		to_save="\"$prefix/release\":\"$release\",\"$prefix/previous-image\":\"$image\",\"$prefix/previous-version\":\"$version\""
 	fi
@@ -73,12 +89,11 @@ select_new_code() {
 select_old_code() {
 	if [ "$saved_release" = "$release" ]; then
 		next_version=$saved_version next_image=$saved_image
-	elif [ "$version" != "$new_version" ]; then # this release has not changed the Deployment
+	elif [ -z "$new_version" ] || [ "$version" != "$new_version" ]; then # this release has not changed the Deployment
 		next_version=$version next_image=$image
 	else
 		next_version=$default_old_version next_image=$(image_with_tag "$default_old_version")
 	fi
-	wanted=$(printf '%s\n' "${BLUE_GREEN_VERSIONS:-}" | awk -v service="$service" '$1 == service { print $2 }')
 	# Only a Deployment with the label is known to report its tag as its version.
 	if [ -n "$wanted" ] && [ -n "$next_version" ] && [ "$wanted" != "$next_version" ]; then
 		next_version=$wanted next_image=$(image_with_tag "$wanted")
@@ -96,6 +111,12 @@ patch_deployment() {
 for service in $BLUE_GREEN_SERVICES; do
 	read_deployment "$@"
 	select_container
+	wanted=$(printf '%s\n' "${BLUE_GREEN_VERSIONS:-}" | awk -v service="$service" '$1 == service { print $2 }')
+	case $wanted in *[\"\\]*)
+		echo "set-image.sh: the version of $service has a quote or a backslash: $wanted" >&2
+		exit 1
+		;;
+	esac
 	to_save='' scale='' env=''
 	if [ "${BLUE_GREEN_RESTORE:-}" = true ]; then select_old_code; else select_new_code; fi
 	case " ${BLUE_GREEN_ADD:-} " in

@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -104,6 +105,9 @@ func (c *fakeCluster) getDeployment(service string) (d appsv1.Deployment) {
 func (c *fakeCluster) deploy(version string, variables ...string) error {
 	c.lastFence++
 	cmd := exec.CommandContext(c.t.Context(), "./set-image.sh", c.imageRegistry, version, "v1", "-n", c.dir)
+	if version == "" { // the plan has deploy.versions
+		cmd.Args = slices.Delete(cmd.Args, 2, 4)
+	}
 	cmd.Env = []string{"PATH=" + c.dir + ":" + os.Getenv("PATH")}
 	for _, v := range append([]string{"COLOR=blue", "RELEASE=r1", "SERVICES=order", "FENCE=" + strconv.Itoa(c.lastFence)}, variables...) {
 		cmd.Env = append(cmd.Env, "BLUE_GREEN_"+v)
@@ -242,5 +246,23 @@ func TestSetImageChangesNothingIfTheDeploymentIsOutdated(t *testing.T) {
 			t.Errorf("%q: got no error", variables)
 		}
 		c.checkDeployment("order", "3 v1 r.example/order:v1")
+	}
+}
+
+func TestSetImageGivesEachServiceItsVersion(t *testing.T) {
+	c := newFakeCluster(t)
+	c.addDeployment("order", "r.example/order", "1.9")
+	c.addDeployment("payment", "r.example/payment", "v7")
+	c.mustDeploy("", "SERVICES=order payment", "VERSIONS=order 1.10\npayment v8")
+	c.mustDeploy("", "RELEASE=fix", "VERSIONS=order 1.11")
+	c.checkDeployment("order", "3 1.11 r.example/order:1.11")
+	c.checkDeployment("payment", "3 v8 r.example/payment:v8")
+	c.mustDeploy("", "RELEASE=fix", "SERVICES=order payment", "RESTORE=true", "VERSIONS=order 1.9\npayment v7")
+	c.checkDeployment("order", "3 1.9 r.example/order:1.9")
+	c.checkDeployment("payment", "3 v7 r.example/payment:v7")
+	for _, versions := range []string{"VERSIONS=", `VERSIONS=order 1","a":"b`} {
+		if err := c.deploy("", versions); err == nil {
+			t.Errorf("%s: got no error", versions)
+		}
 	}
 }

@@ -4,6 +4,10 @@ apiVersion: bluegreen/v1
 channel: checkout
 release: "@VERSION@"
 first: blue
-deploy: {command: "./deploy.sh @VERSION@", version: "@VERSION@"}
+deploy:
+  command: ./deploy.sh
+  versions: # the services that this repository builds; all others keep their versions
+    web: "@VERSION@"
+    order: "@VERSION@"
 ramp: {startRate: 1, steps: doubling, hold: auto}
 verify: {hold: auto}

@@ -16,6 +16,8 @@ type evidence struct {
 	ledger   []script.Line
 	// Between these times the bad code ended its processes. A dead process cannot write down what it spoils.
 	deadFrom, deadUntil time.Time
+	// combinations has the different versions that plans have released together.
+	combinations []combination
 }
 
 // byWork returns the lines of an event.
@@ -46,7 +48,8 @@ func (e *evidence) wrongRequests() (found []string) {
 	spoiled := e.byWork(script.Spoiled)
 	for _, r := range e.requests {
 		isExplained := r.err != nil && spoiled[r.work] != nil
-		if r.version() == "" && !isExplained && !e.overlapsDeath(r.began, r.ended) {
+		isWhole := r.version() != "" || slices.ContainsFunc(e.combinations, func(c combination) bool { return c.hasServed(r) })
+		if !isWhole && !isExplained && !e.overlapsDeath(r.began, r.ended) {
 			found = append(found, fmt.Sprintf("%d at %s: %s %v", r.work, r.began.Format(time.StampMilli), r.path, r.err))
 		}
 	}

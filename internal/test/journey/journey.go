@@ -42,8 +42,9 @@ type Journey struct {
 	clients    *clients
 	killGuard  func() // nil unless a service is in Java
 
-	began               time.Time // when all services had started
-	deadFrom, deadUntil time.Time // see evidence
+	began               time.Time     // when all services had started
+	deadFrom, deadUntil time.Time     // see evidence
+	combinations        []combination // see evidence
 }
 
 // begin starts the services and creates the channel, as in the manual.
@@ -212,7 +213,7 @@ func (j *Journey) ExpectDeployed(version string) {
 }
 
 func (j *Journey) evidenceSince(at time.Time) *evidence {
-	e := &evidence{requests: j.clients.since(at), deadFrom: j.deadFrom, deadUntil: j.deadUntil}
+	e := &evidence{requests: j.clients.since(at), deadFrom: j.deadFrom, deadUntil: j.deadUntil, combinations: j.combinations}
 	text, err := os.ReadFile(j.path(ledgerFile))
 	j.must(err)
 	for line := range bytes.Lines(text[:bytes.LastIndexByte(text, '\n')+1]) {

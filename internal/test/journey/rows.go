@@ -27,6 +27,7 @@ func Rows() []Row {
 		differenceRows(),
 		adoptionRows(),
 		wiringRows(),
+		trainRows(),
 	)
 }
 

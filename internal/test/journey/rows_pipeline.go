@@ -67,10 +67,10 @@ func (p *pipeline) start(step, version string) *Command {
 	return p.startLogged(step, "/usr/bin/env", "VERSION="+version, "GITHUB_STEP_SUMMARY=report.md", "bash", "-eo", "pipefail", "-c", p.scripts[step])
 }
 
-func (p *pipeline) expectText(file, want string) {
-	p.t.Helper()
-	if got := p.read(file); !strings.Contains(got, want) {
-		p.t.Fatalf("want %q in %s:\n%s", want, file, got)
+func (m *machine) expectText(file, want string) {
+	m.t.Helper()
+	if got := m.read(file); !strings.Contains(got, want) {
+		m.t.Fatalf("want %q in %s:\n%s", want, file, got)
 	}
 }
 

@@ -20,8 +20,10 @@ func restartRows() []Row {
 	}
 }
 
-// isHeavy reports whether the row has several times the usual traffic. Next to other rows, its calls would time out.
-func (r Row) isHeavy() bool { return strings.HasPrefix(r.Name, "restarts/") }
+// isHeavy reports whether the row has several times the usual traffic or processes. Next to other rows, its calls would time out.
+func (r Row) isHeavy() bool {
+	return len(r.Chain) >= trainSize || strings.HasPrefix(r.Name, "restarts/")
+}
 
 // recordingChain returns dubbo-go services whose processes write each request into the ledger.
 func recordingChain(registration script.Registration) []script.Service {

@@ -91,6 +91,7 @@ type unit struct {
 	host           string       // "": this machine
 	version        atomic.Value // of the last start; "": it does not run
 	isCrashing     atomic.Bool
+	starts         atomic.Int64 // on request
 
 	mu   sync.Mutex
 	stop func()
@@ -111,6 +112,7 @@ func (u *unit) restart() {
 	}
 	version := strings.TrimSpace(strings.TrimPrefix(string(text), versionPrefix))
 	u.version.Store(version)
+	u.starts.Add(1)
 	ctx, cancel := context.WithCancel(u.machine.t.Context())
 	var running sync.WaitGroup
 	running.Go(func() {

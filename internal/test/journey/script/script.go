@@ -72,6 +72,8 @@ type Service struct {
 	Change    Change
 	Oversight Oversight
 	Intends   string // the value of BLUE_GREEN_INTENDED
+	// GetsEvery, if it is above 0, means that only requests whose number is a multiple of it reach the service.
+	GetsEvery int64
 	// BeginsInEtcd means that the journey begins at [OnlyEtcd], without a channel.
 	BeginsInEtcd bool
 	// IsUnmigrated means that no operator has migrated the group of a [Consumer].

@@ -122,7 +122,8 @@ func (p *process) work(ctx context.Context, work int64) (string, error) {
 		return "", misbehave(fault, work)
 	}
 	path := p.Name + "/" + p.version + p.settingsName()
-	if p.next == nil || fault == script.SkipsCall {
+	endsHere := p.next == nil || work%max(1, p.Next.GetsEvery) != 0
+	if endsHere || fault == script.SkipsCall {
 		return path, nil
 	}
 	rest, err := p.next(ctx, work)
