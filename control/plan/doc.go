@@ -6,7 +6,7 @@
 //	release: 2026-11-21-a
 //	first: blue
 //	drain:   {steps: [25], hold: 30s}
-//	deploy:  {command: ./deploy.sh, timeout: 15m}
+//	deploy:  {command: ./deploy.sh, versions: {order: 2.4.0, stock: 1.10}, timeout: 15m}
 //	ramp:    {startRate: 1, steps: doubling, hold: auto}
 //	verify:  {manual: true}
 //	balance: {steps: [25], hold: 10s}

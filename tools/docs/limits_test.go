@@ -25,6 +25,7 @@ var limitLocations = map[string][2]string{
 	"list in Nacos":             {"sdk/condition", "MaxDocument"},
 	"one id":                    {"sdk/condition", "maxIDBytes"},
 	"configuration file":        {"cmd/bluegreen/internal/input", "maxConfigFileSize"},
+	"one version":               {"control/plan", "maxVersionSize"},
 	"documents in a plan":       {"control/plan", "maxConfigDocuments"},
 	"documents of a wrapped":    {"bgconfig", "maxWrappedDocuments"},
 	"file of tokens":            {"internal/input/text", "MaxSettingsFileSize"},
