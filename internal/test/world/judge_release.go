@@ -30,8 +30,8 @@ func (j *judge) onChange(rec *run.Record, c run.Change) {
 	if c.Status == run.Aborting || rec.State.IsRollback() {
 		j.hasTurnedBack.Store(true)
 	}
-	if j.world.Train > 0 && len(rec.Log) == 1 {
-		j.onBegin(rec)
+	if j.world.Train > 0 {
+		j.trackWishes(rec, c)
 	}
 	j.trackStops(rec, c)
 	j.trackMoves(rec, c)

@@ -74,6 +74,26 @@ func (f *fleet) installedOn(g group) string {
 	return cmp.Or(f.templates[g], oldVersion)
 }
 
+// trackWishes follows the release of a train. A deployment counts as requested from the start of its step: the next
+// runner cannot know whether an interrupted one has sent its call.
+func (j *judge) trackWishes(rec *run.Record, c run.Change) {
+	if len(rec.Log) == 1 {
+		j.onBegin(rec)
+	}
+	beginsDeployment := c.Input == run.Done && c.Status == run.Running && c.Event.Kind == "close"
+	if !beginsDeployment {
+		return
+	}
+	v := &j.world.wishes
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	for service, before := range v.atRollback {
+		if g := (group{service, c.Event.Color}); v.wanted(service) != before {
+			v.requested[g] = append(v.requested[g], v.wanted(service))
+		}
+	}
+}
+
 // onBegin records the plan of a release that has begun.
 func (j *judge) onBegin(rec *run.Record) {
 	w, serving := j.world, sdk.Green
