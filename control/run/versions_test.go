@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -274,4 +275,21 @@ func TestVersionsWithAddedAndRemovedServices(t *testing.T) {
 		w.submit(Rollback, GivenUp)
 		w.wantCalls("blue points=v5 -search", "green points=v5 -search", "green search=v1 -points", "blue search=v1 -points")
 	})
+}
+
+func TestRestartOfAnUnchangedServiceFailsNoHold(t *testing.T) {
+	for service, want := range map[string]Status{"search": Waiting, "order": Failed} {
+		withTrain(t, func(t *testing.T, w *train) {
+			_, _ = w.newRunner().Begin(t.Context(), versionsPlan("r1", "order: v2")+"ramp: {steps: [50], hold: 2m}\n")
+			w.runExpectingStatus(Holding, WithDeployer(w))
+			var restart sync.WaitGroup
+			defer restart.Wait()
+			restart.Go(func() {
+				w.restart(service, sdk.Green, neverStarts)
+				time.Sleep(90 * time.Second)
+				w.restart(service, sdk.Green, "v1")
+			})
+			w.runExpectingStatus(want, WithDeployer(w))
+		})
+	}
 }

@@ -169,7 +169,7 @@ func (r *Record) Course() store.Course {
 	if phase := r.Step().Phase; c.TestsLoad || phase == plan.Ramping || phase == plan.Verifying {
 		c.Ramps = r.plan.Ramps
 	}
-	c.IsUnchanged = now.isLeftToItsTeam
+	c.IsUnchanged = now.IsLeftToItsTeam
 	c.Offered = r.train.Offered
 	if r.watch.Hold.IsWitness && !r.plan.Messages.Ramp { // without messages, a witness shows nothing about a consumer
 		c.Ramps = func(kind, service, name string) bool {

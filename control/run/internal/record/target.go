@@ -106,7 +106,7 @@ func (r *Record) ExpectedCode(color sdk.Color) store.Deployment {
 		want.Services = r.plan.Deploy.Services
 		want.Version = r.plan.Deploy.Version
 	default:
-		want.Versions = r.versionsOf(slices.DeleteFunc(r.KnownServices(), r.isLeftToItsTeam), code.Wants)
+		want.Versions = r.versionsOf(slices.DeleteFunc(r.KnownServices(), r.IsLeftToItsTeam), code.Wants)
 	}
 	return want
 }

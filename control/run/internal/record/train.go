@@ -135,7 +135,7 @@ func (r *Record) RecordPatches(st *store.Status) {
 	maps.Copy(patched, r.train.Patched)
 	newest := map[string]sdk.Identity{}
 	for _, p := range st.Processes {
-		if !showsVersion(&p) || !r.isLeftToItsTeam(p.Service) {
+		if !showsVersion(&p) || !r.IsLeftToItsTeam(p.Service) {
 			continue
 		}
 		before := r.Facts.Before[p.Service]

@@ -104,9 +104,9 @@ func (r *Record) AddedOrRemovedServices() []string { return slices.Concat(r.plan
 // DeploysService reports whether the release changes the code of a service.
 func (r *Record) DeploysService(service string) bool { return r.ChangeOf(service).IsChanged }
 
-// isLeftToItsTeam reports whether a service may change its version during the release. A controller sets the
+// IsLeftToItsTeam reports whether a service may change its version during the release. A controller sets the
 // versions of all services.
-func (r *Record) isLeftToItsTeam(service string) bool {
+func (r *Record) IsLeftToItsTeam(service string) bool {
 	return r.plan.Deploy.Controller == nil && !r.DeploysService(service)
 }
 
