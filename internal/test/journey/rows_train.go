@@ -21,14 +21,29 @@ func trainRows() []Row { return []Row{{"train/release night", trainChain(), rele
 // trainChain returns three busy services, a quiet tail with all kinds of calls, a consumer and a job.
 func trainChain() []script.Service {
 	chain := chainOf(script.HTTP, script.Dubbo, script.GRPC)
-	adapters := []script.Adapter{script.HTTP, script.GRPC, script.HTTP, script.GRPC, script.HTTP, script.GRPC, script.Dubbo}
+	adapters := []script.Adapter{script.HTTP, script.GRPC}
 	for i := range trainSize - len(chain) - 3 {
 		chain = append(chain, script.Service{Name: fmt.Sprintf("tail%02d", i+1), Adapter: adapters[i%len(adapters)], GetsEvery: 10 * int64(1+i/12)})
 	}
 	return append(chain,
-		script.Service{Name: "billing", Adapter: script.HTTP},
+		script.Service{Name: "billing", Adapter: script.Dubbo},
 		script.Service{Name: "mail", Adapter: script.Consumer},
 		script.Service{Name: "settle", Adapter: script.Job})
+}
+
+// withSmallerPrograms gives each service that does not use dubbo-go a program without it. The timers of that library
+// take 2 % of a core in each process.
+func (m *machine) withSmallerPrograms(root string, chain []script.Service) []script.Service {
+	program := m.path("service-no-dubbo")
+	runGo(m.t, "build", "-C", root, "-buildvcs=false", "-ldflags=-s -w", "-tags=no_dubbo", "-o", program, "./internal/test/journey/service")
+	chain = slices.Clone(chain)
+	for i := range chain {
+		callsDubbo := i+1 < len(chain) && chain[i+1].Adapter == script.Dubbo
+		if chain[i].Adapter != script.Dubbo && !callsDubbo {
+			chain[i].Program = program
+		}
+	}
+	return chain
 }
 
 // combination has the version of each service that does not have [Old].

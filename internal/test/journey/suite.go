@@ -69,6 +69,9 @@ func RunWithLogins(t *testing.T, servers Servers, logins *Logins, rows []Row) {
 				m.createUsers(logins, row.Chain)
 			}
 			m.must(os.Symlink(filepath.Join(root, "examples/pipeline"), m.path("pipeline")))
+			if len(row.Chain) >= trainSize {
+				row.Chain = m.withSmallerPrograms(root, row.Chain)
+			}
 			j := begin(m, servers, row.Chain)
 			if j.has(script.Front) {
 				j.steerNginx(root)

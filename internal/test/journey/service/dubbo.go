@@ -1,3 +1,5 @@
+//go:build !no_dubbo
+
 package main
 
 import (
