@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/internal/baseline"
+	"github.com/bluegreen-go/bluegreen/control/internal/measure"
+	"github.com/bluegreen-go/bluegreen/control/internal/monitor"
 	"github.com/bluegreen-go/bluegreen/control/internal/response"
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/internal/test/fleetsim"
@@ -14,7 +16,7 @@ import (
 )
 
 // simulatedRunner takes a simulated fleet through the steps in which the new code is compared with the old.
-// [response.Respond] makes its decisions, with the baseline and the added holds. Its operator accepts every question.
+// [monitor.Respond] makes its decisions, with the baseline and the added holds. Its operator accepts every question.
 type simulatedRunner struct {
 	*fleetsim.Fleet
 	simulateSecond  func()
@@ -24,7 +26,7 @@ type simulatedRunner struct {
 	stopsAtQuestion bool
 
 	monitor             Monitor
-	state               response.State
+	state               monitor.State
 	health              *Health
 	question            string
 	isAborted, hasAsked bool
@@ -46,9 +48,9 @@ func (r *simulatedRunner) judgeNext() {
 }
 
 // respond executes the response to the last verdict, and reports whether the release may proceed.
-func (r *simulatedRunner) respond(o response.Observation) bool {
+func (r *simulatedRunner) respond(o measure.Observation) bool {
 	h := r.health
-	v := &response.Verdict{
+	v := &measure.Verdict{
 		IsDifferent: h.State == Different, FailsPlainly: h.FailsPlainly, IsStepCleared: h.IsStepCleared,
 		RetestPercent: h.RetestPercent, ReportedUntil: h.ReportedUntil,
 	}
@@ -64,23 +66,24 @@ func (r *simulatedRunner) respond(o response.Observation) bool {
 	case a.Kind == response.FailGate:
 		r.isAborted = true
 	case a.Kind == response.Question:
-		r.hasAsked, r.question, r.state = true, h.String(), r.state.AfterAcceptance()
-	case a.Kind == response.Store && r.state.Hold.Purpose != "":
-		r.publish(r.state.Hold.Share)
+		r.hasAsked, r.question = true, h.String()
+		r.state.Accept()
+	case a.Kind == response.Store && r.state.Mode().HasOwnShare():
+		r.publish(r.state.AddedShare())
 	}
 	return a.Kind == response.Proceed
 }
 
 // observe adds the rules and the counts to an observation, and returns the action of the response.
-func (r *simulatedRunner) observe(o response.Observation) (a response.Action) {
+func (r *simulatedRunner) observe(o measure.Observation) (a response.Action) {
 	o.Share, o.PublishedAt = r.Channel.Share, r.Channel.Publish.At
 	o.Counts = baseline.Read(r.Channel, r.Reports(), r.Now)
-	r.state, a = response.Respond(r.state, o, r.Now)
+	r.state, a = monitor.Respond(r.state, o, r.Now)
 	return a
 }
 
 // await blocks a step until the response lets it proceed, or stops the release.
-func (r *simulatedRunner) await(o response.Observation) {
+func (r *simulatedRunner) await(o measure.Observation) {
 	for !r.isStopped() && r.health != nil && !r.respond(o) && !r.isStopped() {
 		r.judgeNext()
 	}
@@ -88,8 +91,8 @@ func (r *simulatedRunner) await(o response.Observation) {
 
 // takeBaseline begins the release in the first deployment, where the old code has all requests.
 func (r *simulatedRunner) takeBaseline(p *plan.Plan) {
-	r.state = response.Begin(p)
-	r.observe(response.Observation{Plan: p, Phase: response.FirstDeployment, Moment: response.Working, Since: r.Now})
+	r.state = monitor.Begin(p)
+	r.observe(measure.Observation{Situation: response.Situation{Plan: p, Phase: response.FirstDeployment, Moment: response.Working, Since: r.Now}})
 	if len(r.state.Baseline) == 0 {
 		panic("the release has no baseline: simulate requests before it")
 	}
@@ -111,7 +114,7 @@ func (r *simulatedRunner) runSteps(lines string, last response.Phase) {
 	}
 	r.takeBaseline(p)
 	for _, step := range p.Steps() {
-		o := response.Observation{Plan: p, Step: step, Phase: response.PhaseOf(step), Moment: response.Before, Since: r.Now}
+		o := measure.Observation{Situation: response.Situation{Plan: p, Step: step, Phase: response.PhaseOf(step), Moment: response.Before, Since: r.Now}}
 		if o.Phase < response.Ramp || o.Phase > last {
 			continue
 		}
@@ -122,11 +125,12 @@ func (r *simulatedRunner) runSteps(lines string, last response.Phase) {
 		for o.Moment, o.Since = response.Holding, r.Now; !r.isStopped() && r.isHolding(o); r.respond(o) {
 			r.judgeNext()
 		}
-		r.state = r.state.AfterHold(step.Hold, r.Now).AfterStep()
+		r.state.EndHold(step.Hold, r.Now)
+		r.state.EndStep()
 	}
 }
 
-func (r *simulatedRunner) isHolding(o response.Observation) bool {
+func (r *simulatedRunner) isHolding(o measure.Observation) bool {
 	held := r.Now.Sub(o.Since)
-	return r.state.Hold.Purpose != "" || held < o.Step.Hold || held < o.Step.MaxHold && !r.health.IsStepCleared
+	return r.state.Mode().HasOwnShare() || held < o.Step.Hold || held < o.Step.MaxHold && !r.health.IsStepCleared
 }

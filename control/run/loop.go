@@ -150,7 +150,7 @@ func (s *session) execute(ctx context.Context, work steps.Work) steps.Result {
 		case result.Input != "":
 			return s.rerouteRollback(ctx, result)
 		case result.Err != nil:
-			s.memory.HasHoldFailed = true
+			s.memory.HasPublishFailed = true
 		}
 	}
 	return steps.Result{Input: work.Then}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/control/gate"
 	"github.com/bluegreen-go/bluegreen/control/internal/baseline"
+	"github.com/bluegreen-go/bluegreen/control/internal/measure"
 	"github.com/bluegreen-go/bluegreen/control/internal/response"
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/control/run/internal/account"
@@ -158,7 +159,7 @@ func (r *Record) Harm(ch *sdk.Channel, reports []sdk.Report, now time.Time) stri
 	if r == nil || r.internal().WatchPhase() == response.Unwatched || len(r.internal().Watch().Baseline) == 0 {
 		return ""
 	}
-	return response.HarmText(baseline.Read(ch, reports, now).Compare(r.internal().Watch().MeasuredColor(r.internal().WatchPhase(), r.First()), r.internal().Watch().Baseline, r.ParsedPlan().Health()))
+	return measure.HarmText(baseline.Read(ch, reports, now).Compare(measure.LeadingColor(r.internal().Watch().State, r.internal().WatchPhase(), r.First()), r.internal().Watch().Baseline, r.ParsedPlan().Health()))
 }
 
 // Baseline returns the requests that a service had on both colours before the first drain. The service "" stands

@@ -21,6 +21,13 @@ var productPackages = []string{"/", "/bgconfig", "/bggrpc", "/bghttp", "/sdk", "
 // coreSDKPackages lists the packages of sdk that work without a server.
 var coreSDKPackages = []string{"/sdk$", "/sdk/condition", "/sdk/health", "/sdk/line"}
 
+func controlInternals(names ...string) (paths []string) {
+	for _, name := range names {
+		paths = append(paths, "/control/internal/"+name)
+	}
+	return paths
+}
+
 // importRule is one rule for the import graph.
 type importRule struct {
 	name                    string
@@ -130,13 +137,22 @@ var importRules = []importRule{
 		violatingExample: pkg{path: "/control/internal/retest", deps: []string{"/control/gate"}},
 	},
 	{
-		name: "the response and the baseline do no I/O", packages: []string{"/control/internal/response", "/control/internal/baseline"},
-		allowedDeps: []string{
-			"/sdk", "/control/plan", "/control/batch", "/control/internal/message", "/control/internal/baseline", "/control/internal/ramp", "/control/internal/retest", "/control/internal/stats",
-			"/control/internal/fleet",
-		},
-		reason:           "the runner, the preview and the simulations of the verdict share them",
-		violatingExample: pkg{path: "/control/internal/response", deps: []string{"/control/store"}},
+		name: "the response does no I/O", packages: controlInternals("monitor", "measure", "baseline"),
+		allowedDeps:      append(controlInternals("measure", "baseline", "response", "finding", "message", "ramp", "retest", "stats", "fleet"), "/sdk", "/control/plan", "/control/batch"),
+		reason:           "the runner, the preview and the simulations of the verdict share it",
+		violatingExample: pkg{path: "/control/internal/monitor", deps: []string{"/control/store"}},
+	},
+	{
+		name: "deciding links no measuring", packages: controlInternals("response", "finding"),
+		allowedDeps:      append(controlInternals("finding", "message", "ramp", "retest", "stats", "fleet"), "/sdk", "/control/plan", "/control/batch"),
+		reason:           "it reads only findings, so that a new detector changes no decision rule",
+		violatingExample: pkg{path: "/control/internal/response", deps: []string{"/control/internal/baseline"}},
+	},
+	{
+		name: "deciding reads no counts", packages: controlInternals("response", "finding"), checksOnlyDirectImports: true,
+		forbiddenDeps:    []string{"/internal/outcome", "/internal/progress", "/internal/inventory", "/control/internal/fleet"},
+		reason:           "package measure turns the reports into findings",
+		violatingExample: pkg{path: "/control/internal/response", imports: []string{"/internal/outcome"}},
 	},
 	{
 		name: "reporting and ramps know the fleet only", packages: []string{"/control/internal/reporting", "/control/internal/ramp"},

@@ -1,9 +1,11 @@
 package baseline
 
 import (
+	"cmp"
 	"math"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/finding"
 	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/control/internal/stats"
 	"github.com/bluegreen-go/bluegreen/control/plan"
@@ -11,9 +13,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// Contrast says that one colour fares worse than the other one in the same seconds. An outage meets both colours, so
-// it cannot explain that. The zero value means that the colour fares no worse.
-type Contrast struct {
+// contrast has the work of both colours in the same seconds. An outage meets both, so it cannot explain a difference.
+type contrast struct {
 	Subject
 
 	Color      sdk.Color
@@ -22,68 +23,66 @@ type Contrast struct {
 	Limit time.Duration
 }
 
-// A colour is no worse than the other one within this ratio and this margin, however many requests show the difference.
-const contrastRatio, contrastMargin = 1.25, 0.02
-
-// EvidenceOfWorse returns the evidence that some requests fare worse than others, by an amount that matters.
-func EvidenceOfWorse(own, other stats.Counts) float64 {
-	if own.Rate() <= contrastRatio*other.Rate()+contrastMargin {
-		return 0
-	}
-	return own.EvidenceAgainst(other)
-}
-
-// Evidence returns the strength of the contrast, on the scale of package stats.
-func (c Contrast) Evidence() float64 { return EvidenceOfWorse(c.Own, c.Other) }
-
 // Contrast returns the strongest sign that a colour fares worse than the other one, among the subjects of a sample.
-// It uses the slots that end after a time.
-func (c Counts) Contrast(color sdk.Color, after time.Time, subjects Sample, settings *plan.Health) (strongest Contrast) {
+// It uses the slots that end after a time. Without such a sign, the result is zero.
+func (c Counts) Contrast(color sdk.Color, after time.Time, subjects Sample, settings *plan.Health) (strongest finding.Finding) {
 	for _, usual := range subjects {
 		s := c.series[usual.Subject]
 		if s == nil {
 			continue
 		}
 		for _, limit := range limitsOf(usual, settings) {
-			found := Contrast{Subject: usual.Subject, Color: color, Limit: limit}
-			for slot, counts := range s.bySlot(color, !s.lacksOuter) {
-				own := countBad(counts, limit)
-				other := countBad(s.bySlot(color.Other(), !s.lacksOuter)[slot], limit)
-				if slot >= outcome.SlotOf(after) && own.Total > 0 && other.Total > 0 {
-					found.Own = found.Own.Plus(own)
-					found.Other = found.Other.Plus(other)
-				}
-			}
-			if found.Evidence() > strongest.Evidence() {
-				strongest = found
+			own, other := s.countSharedSlots(color, after, limit)
+			if evidence := stats.EvidenceOfWorse(own, other); evidence > strongest.Evidence {
+				strongest = usual.finding(color, own, after)
+				strongest.Symptom = symptomOf(limit)
+				strongest.Evidence = evidence
+				strongest.Text = contrast{usual.Subject, color, own, other, limit}.message()
 			}
 		}
 	}
 	return strongest
 }
 
-// Unserved returns the requests of a subject that have failed or were slow, in the slots that end after a time.
-func (c Counts) Unserved(usual Level, after time.Time, settings *plan.Health, colors ...sdk.Color) (sum stats.Counts) {
-	s := c.series[usual.Subject]
-	if s == nil {
-		return sum
-	}
-	for _, color := range colors {
-		for slot, counts := range s.all[color] {
-			if slot < outcome.SlotOf(after) {
-				continue
-			}
-			rate := 0.0 // only some requests are timed, so the counts cannot be added
-			for _, limit := range limitsOf(usual, settings) {
-				rate = max(rate, countBad(counts, limit).Rate())
-			}
-			sum = sum.Plus(stats.Counts{Bad: int64(math.Round(rate * float64(counts.Ended))), Total: counts.Ended})
+// countSharedSlots counts the bad requests of both colours, in the slots in which both have had requests.
+func (s *series) countSharedSlots(color sdk.Color, after time.Time, limit time.Duration) (ownSum, otherSum stats.Counts) {
+	for slot, counts := range s.bySlot(color, !s.lacksOuter) {
+		own := countBad(counts, limit)
+		other := countBad(s.bySlot(color.Other(), !s.lacksOuter)[slot], limit)
+		if slot >= outcome.SlotOf(after) && min(own.Total, other.Total) > 0 {
+			ownSum = ownSum.Plus(own)
+			otherSum = otherSum.Plus(other)
 		}
 	}
-	return sum
+	return ownSum, otherSum
 }
 
-// limitsOf returns the values of [Contrast.Limit] by which a subject can be judged.
+// Served returns the work of a subject in the slots that end after a time. Work that has failed or was slow is not
+// done. The colour [sdk.Neutral] stands for both.
+func (c Counts) Served(usual Level, after time.Time, settings *plan.Health, color sdk.Color) finding.Finding {
+	var sum stats.Counts
+	for own, bySlot := range cmp.Or(c.series[usual.Subject], &series{}).all {
+		if color != own && color != sdk.Neutral {
+			continue
+		}
+		for slot, counts := range bySlot {
+			if slot >= outcome.SlotOf(after) {
+				sum = sum.Plus(countUnserved(counts, limitsOf(usual, settings)))
+			}
+		}
+	}
+	return usual.finding(color, sum, after)
+}
+
+func countUnserved(counts outcome.Counts, limits []time.Duration) stats.Counts {
+	rate := 0.0 // only some requests are timed, so the counts cannot be added
+	for _, limit := range limits {
+		rate = max(rate, countBad(counts, limit).Rate())
+	}
+	return stats.Counts{Bad: int64(math.Round(rate * float64(counts.Ended))), Total: counts.Ended}
+}
+
+// limitsOf returns the values of [Harm.Limit] by which a subject can be judged.
 func limitsOf(usual Level, settings *plan.Health) []time.Duration {
 	if usual.P90 == 0 {
 		return []time.Duration{0}
@@ -97,8 +96,8 @@ var (
 	textInService = message.Declare("contrast.service", "%s: %s")
 )
 
-// Message returns the figures of both colours.
-func (c Contrast) Message() message.Message {
+// message returns the figures of both colours.
+func (c contrast) message() message.Message {
 	work := textsOfWork[c.Of].New()
 	color := message.Color(c.Color)
 	other := message.Color(c.Color.Other())

@@ -28,8 +28,11 @@ func (c Counts) findUnserved(color sdk.Color, with Sample, settings *plan.Health
 	}
 	bySlot := entries.bySlot(color, whole.HasOuter)
 	unserved := slices.DeleteFunc(slices.Clone(with), func(l Level) bool {
+		if l.Of == messages || !c.isExpected(l.Service, color) {
+			return true
+		}
 		expected := float64(sumOf(bySlot).Ended) * l.Rate / whole.Rate
-		return l.Of == messages || !c.isExpected(l.Service, color) || float64(c.answersOf(l.Service, color)) >= expected/2
+		return float64(c.answersOf(l.Service, color)) >= expected/2
 	})
 	if len(unserved) == 0 {
 		return nil
@@ -44,7 +47,10 @@ func (c Counts) findUnserved(color sdk.Color, with Sample, settings *plan.Health
 }
 
 func (c Counts) isExpected(service string, color sdk.Color) bool {
-	return c.channel != nil && c.channel.Has(service) && c.channel.HasOn(service, color)
+	if c.channel == nil {
+		return false
+	}
+	return c.channel.Has(service) && c.channel.HasOn(service, color)
 }
 
 // answersOf returns the recent good answers of a service, as it or its callers have counted them.
@@ -80,7 +86,10 @@ const maxObservationGap = 15 * time.Second
 // Follow returns the silence after a complete read of the reports.
 func (s Silence) Follow(c Counts, usual Sample) Silence {
 	i := slices.IndexFunc(usual, func(l Level) bool {
-		return l.Of != attempts && !c.reporting[l.Service] && c.isExpected(l.Service, sdk.Blue) && c.isExpected(l.Service, sdk.Green)
+		if l.Of == attempts || c.reporting[l.Service] {
+			return false
+		}
+		return c.isExpected(l.Service, sdk.Blue) && c.isExpected(l.Service, sdk.Green)
 	})
 	if i < 0 || len(c.reporting) == 0 {
 		return Silence{}
@@ -100,7 +109,8 @@ func (c Counts) With(s Silence) Counts {
 func (c Counts) findDead(color sdk.Color, with Sample) *Harm {
 	s := c.silence
 	isLost := fleet.View{Now: s.SeenAt}.Process(s.Since).Liveness == fleet.Lost
-	if !isLost || c.reporting[s.Service] || c.answersOf(s.Service, sdk.Blue)+c.answersOf(s.Service, sdk.Green) > 0 {
+	isAlive := c.reporting[s.Service] || c.answersOf(s.Service, sdk.Blue)+c.answersOf(s.Service, sdk.Green) > 0
+	if !isLost || isAlive {
 		return nil
 	}
 	usual, lasted := with.Of(s.Subject), c.now.Sub(s.Since).Round(time.Second)

@@ -51,8 +51,11 @@ func (c *Counts) addOperations(ch *sdk.Channel, r *sdk.Report) {
 	for i := range totals.Operations {
 		o := &totals.Operations[i]
 		own := timing{o.Sum(outcome.Timed), o.Sum(outcome.BinSum)}
+		if own.count.All() <= 0 {
+			continue
+		}
 		for _, subject := range subjectsOf(ch, &r.Identity, o.Key) {
-			if s := c.series[subject]; s != nil && subject != wholeRequests && own.count.All() > 0 {
+			if s := c.series[subject]; s != nil && subject != wholeRequests {
 				operations := s.byOperation.Of(sdk.Color(o.Color))
 				operations[o.Name] = operations[o.Name].plus(own)
 			}
@@ -88,9 +91,12 @@ func (s *series) usualDurations(colors []sdk.Color) Durations {
 // isExplainedByMix reports whether the slow requests of a colour may be those of an operation that is always slow.
 // It returns false if the durations of the operations are unknown.
 func (s *series) isExplainedByMix(color sdk.Color, usual Level, t plan.Tolerance) bool {
+	if len(usual.Operations) == 0 {
+		return false
+	}
 	operations := s.byOperation.Of(color)
 	hasSlowOperation := usual.Operations.hasOperationFrom(slowLimit(usual.P90, t)/2, operations)
-	return len(usual.Operations) > 0 && hasSlowOperation && !usual.Operations.haveGrown(operations, t)
+	return hasSlowOperation && !usual.Operations.haveGrown(operations, t)
 }
 
 // hasOperationFrom reports whether one of the operations usually takes least or longer. An operation without a
@@ -123,9 +129,17 @@ func (d Durations) haveGrown(operations map[string]timing, t plan.Tolerance) boo
 
 // fill returns the durations with the operations that only other has. Durations without operations stay so.
 func (d Durations) fill(other Durations) Durations {
-	filled := maps.Clone(d)
+	if len(d) == 0 {
+		return d
+	}
+	return fillNames(d, other)
+}
+
+// fillNames returns a copy of a map, which is not nil, with the entries that only other has, as far as a level has room.
+func fillNames[M ~map[string]V, V any](known, other M) M {
+	filled := maps.Clone(known)
 	for _, name := range slices.Sorted(maps.Keys(other)) {
-		if _, isKnown := d[name]; !isKnown && len(d) > 0 && len(filled) < maxOperationsOfLevel {
+		if _, isKnown := known[name]; !isKnown && len(filled) < maxOperationsOfLevel {
 			filled[name] = other[name]
 		}
 	}

@@ -9,7 +9,10 @@ const (
 )
 
 func (l Level) isFailing() bool {
-	return l.Of != messages && l.Failed >= failingCount && l.FailureRate() >= failingRate
+	if l.Of == messages {
+		return false
+	}
+	return l.Failed >= failingCount && l.FailureRate() >= failingRate
 }
 
 // IsFailing reports whether a service has failed a twentieth of its requests or more.
@@ -22,7 +25,8 @@ func (s Sample) WithoutOutage(later Sample) Sample {
 	s = slices.Clone(s)
 	for i, l := range s {
 		o := later.Of(l.Subject)
-		if l.isFailing() && o.Ended >= enoughRequests && improvement*o.FailureRate() < l.FailureRate() {
+		hasRecovered := o.Ended >= enoughRequests && improvement*o.FailureRate() < l.FailureRate()
+		if l.isFailing() && hasRecovered {
 			s[i].Ended = o.Ended
 			s[i].Failed = o.Failed
 		}

@@ -118,7 +118,8 @@ func (gates jobGates) wereIdle(from, until int64) bool {
 	for _, g := range gates {
 		isUnknown := from < g.At-g.KnownAge || until > g.At
 		hasRun := slices.ContainsFunc(g.RunAges, func(ages [2]int64) bool { return g.At-ages[0] <= until && g.At-ages[1] >= from })
-		if g.isOpen && isUnknown || hasRun {
+		mayHaveRun := g.isOpen && isUnknown
+		if mayHaveRun || hasRun {
 			return false
 		}
 		hasOpenGate = hasOpenGate || g.isOpen

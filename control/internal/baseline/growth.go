@@ -27,7 +27,8 @@ func (c Counts) Growth(since Sample) (g Growth) {
 	busiest := since.Traffic()
 	for _, usual := range since {
 		s := c.series[usual.Subject]
-		if s == nil || usual.RecentRate == 0 || usual.Rate < minorRate*busiest {
+		isUnreliable := usual.RecentRate == 0 || usual.Rate < minorRate*busiest
+		if s == nil || isUnreliable {
 			continue
 		}
 		expected := usual.fullRate() * (1 + 1/math.Sqrt(float64(usual.Ended))) * growthTime.Seconds()

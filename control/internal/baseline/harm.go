@@ -32,6 +32,9 @@ type Harm struct {
 	isAtEntry bool    // the figures are those of whole requests
 }
 
+// IsUndone reports whether the harm is work that leaves no result. h may be nil.
+func (h *Harm) IsUndone() bool { return h != nil && !h.Undone.IsZero() }
+
 const (
 	// lastingSlots is the number of bad slots that is no burst.
 	lastingSlots = 3
@@ -50,7 +53,8 @@ func Loosen(t plan.Tolerance) plan.Tolerance {
 	return t
 }
 
-// Compare returns the worst harm on a colour, or nil. settings may be nil.
+// Compare returns the worst harm on a colour, or nil. settings may be nil. It calls all detectors of harm, so a new
+// kind of harm needs only its line here. A detector reads the counts and the usual level, and returns a [Harm] or nil.
 func (c Counts) Compare(color sdk.Color, with Sample, settings *plan.Health) *Harm {
 	var found []*Harm
 	for _, usual := range with {
@@ -157,7 +161,7 @@ func (h *Harm) Message() message.Message {
 	u := h.Usual
 	work := textsOfWork[u.Of].New()
 	switch {
-	case !h.Undone.IsZero():
+	case h.IsUndone():
 		return h.Undone
 	case h.isAtEntry:
 		return textUnserved.New(u.Service, message.Color(h.Color), h.Bad, h.All, u.Failed, u.Ended)

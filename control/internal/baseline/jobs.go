@@ -50,10 +50,12 @@ func readJobProcesses(ch *sdk.Channel, reports []sdk.Report) map[string][]jobPro
 	byService := map[string][]jobProcess{}
 	for i := range reports {
 		r, id := &reports[i], &reports[i].Identity
-		if !ch.Has(id.Service) || id.Lane != "" || !slices.Contains(r.Caps, sdk.KindJob) {
+		isInRelease := ch.Has(id.Service) && id.Lane == ""
+		if !isInRelease || !slices.Contains(r.Caps, sdk.KindJob) {
 			continue
 		}
-		p := jobProcess{Identity: id, isOpen: !r.Leaving && (id.Color == sdk.Neutral || ch.StageOf(id.Color) == sdk.Full)}
+		isFull := id.Color == sdk.Neutral || ch.StageOf(id.Color) == sdk.Full
+		p := jobProcess{Identity: id, isOpen: !r.Leaving && isFull}
 		p.progress, _ = sdk.ReadSections[inventory.JobProgress](r, inventory.JobProgressSection)
 		p.gates, _ = sdk.ReadSections[inventory.GateHistory](r, inventory.GateSection)
 		byService[id.Service] = append(byService[id.Service], p)
@@ -103,7 +105,7 @@ func (c Counts) findOverdueRuns(color sdk.Color, with Level) (found []*Harm) {
 			case j.DueAt == 0, due < inventory.JobOverdueAfter:
 			case j.RunningSince > 0 && c.now.Sub(time.Unix(j.RunningSince, 0)) > pauseRatio*usual.LongestRun:
 				found = append(found, h.asUndone(c.now, due, textBlockedJob.New(with.Service, j.Job, due, message.Color(color), usual.LongestRun)))
-			case p.isOpen && !slices.ContainsFunc(processes, func(o jobProcess) bool { return o.isOpen && !o.isDenied(j.Job) }):
+			case p.isOpen && isDeniedToAll(processes, j.Job):
 				found = append(found, h.asUndone(c.now, due, textDeniedJob.New(with.Service, j.Job, due, message.Color(color))))
 			}
 		}
@@ -111,6 +113,11 @@ func (c Counts) findOverdueRuns(color sdk.Color, with Level) (found []*Harm) {
 	return found
 }
 
-func (p jobProcess) isDenied(job string) bool {
-	return slices.ContainsFunc(p.progress, func(j inventory.JobProgress) bool { return j.Job == job && j.DueAt > 0 && j.RunningSince == 0 })
+// isDeniedToAll reports whether each open process has a due run of the job, and none in progress.
+func isDeniedToAll(processes []jobProcess, job string) bool {
+	isDenied := func(j inventory.JobProgress) bool {
+		isWaiting := j.DueAt > 0 && j.RunningSince == 0
+		return j.Job == job && isWaiting
+	}
+	return !slices.ContainsFunc(processes, func(p jobProcess) bool { return p.isOpen && !slices.ContainsFunc(p.progress, isDenied) })
 }

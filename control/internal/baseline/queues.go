@@ -52,12 +52,15 @@ type queues struct {
 
 // addProgress adds the delays that a process reports.
 func (c *Counts) addProgress(r *sdk.Report) {
-	if !slices.Contains(r.Caps, sdk.KindMQ) || r.Identity.Color == sdk.Neutral || r.Identity.Lane != "" {
+	isInRelease := r.Identity.Color != sdk.Neutral && r.Identity.Lane == ""
+	if !isInRelease || !slices.Contains(r.Caps, sdk.KindMQ) {
 		return
 	}
 	q, color := &c.seriesOf(Subject{r.Identity.Service, messages}).queues, r.Identity.Color
 	sections, err := sdk.ReadSections[progress.Report](r, progress.Section)
-	q.isPartial = q.isPartial || err != nil || !slices.Contains(r.Caps, progress.Section)
+	if err != nil || !slices.Contains(r.Caps, progress.Section) {
+		q.isPartial = true
+	}
 	for _, section := range sections {
 		for _, t := range section.Topics {
 			q.delays[color][t.Name] = q.delays[color][t.Name].Plus(t)
@@ -108,13 +111,7 @@ func (t Topics) fill(other Topics) Topics {
 	if t == nil {
 		return other
 	}
-	filled := maps.Clone(t)
-	for _, name := range slices.Sorted(maps.Keys(other)) {
-		if _, isKnown := t[name]; !isKnown && len(filled) < maxOperationsOfLevel {
-			filled[name] = other[name]
-		}
-	}
-	return filled
+	return fillNames(t, other)
 }
 
 // worst returns the topics with the delays of other, where those are larger. Unknown topics stay unknown.

@@ -43,10 +43,11 @@ func (c Counts) Recovery(h *Harm) Recovery {
 	}
 	r.Harmed = min(max(h.tolerated, stats.Counts{Bad: h.Bad, Total: h.All}.Rate()*harmedPart), maxHarmedRate)
 	r.Usual = recoveredPart * r.Harmed
+	hasIntervals := r.Of == messages || r.Of == requests
 	switch {
-	case !h.Undone.IsZero() && r.Of != messages && r.Of != requests:
-		return Recovery{} // such work has no intervals, and its harm lasts until it is done
-	case !h.Undone.IsZero():
+	case h.IsUndone() && !hasIntervals:
+		return Recovery{} // the harm lasts until the work is done
+	case h.IsUndone():
 		// A queue that has moved to another process takes some seconds to show as stalled again.
 		r.Until = outcome.SlotOf(c.now) + 2
 		r.Harmed, r.Usual = maxHarmedRate, maxHarmedRate/2

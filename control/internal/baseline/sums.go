@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"math"
 	"slices"
+	"time"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/finding"
 	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/control/internal/stats"
 	"github.com/bluegreen-go/bluegreen/control/plan"
@@ -59,16 +61,17 @@ var (
 )
 
 // Excess describes the subject that most clearly fails more often than the reference tolerates. It is zero if none does.
-func (s Sums) Excess(reference Sample, settings *plan.Health) (text message.Message) {
-	strongest := 0.0
+func (s Sums) Excess(reference Sample, settings *plan.Health) (strongest finding.Finding) {
 	for _, sum := range s.Levels {
 		usual := reference.Of(sum.Subject)
-		if evidence := evidenceOfExcess(sum.Failed, sum.Ended, usual, settings); evidence > strongest {
-			strongest = evidence
-			text = textSum.New(sum.Service, sum.Failed, sum.Ended, textsOfWork[sum.Of].New(), usual.Failed, usual.Ended)
+		if evidence := evidenceOfExcess(sum.Failed, sum.Ended, usual, settings); evidence > strongest.Evidence {
+			strongest = sum.finding(sdk.Neutral, stats.Counts{Bad: sum.Failed, Total: sum.Ended}, time.Time{})
+			strongest.Symptom = finding.Failures
+			strongest.Evidence = evidence
+			strongest.Text = textSum.New(sum.Service, sum.Failed, sum.Ended, textsOfWork[sum.Of].New(), usual.Failed, usual.Ended)
 		}
 	}
-	return text
+	return strongest
 }
 
 // evidenceOfExcess returns 0 unless the failures are probably above the tolerance.

@@ -180,7 +180,7 @@ func TestSumsShowSmallFaultsOrSayThatTheyCannot(t *testing.T) {
 		"no work":          {level(0, 300), nil, "order had only 0 requests in the last watch, so up to 100% of failures would have gone unnoticed"},
 	} {
 		reference, sums := Sums{Levels: c.old}.Reference(level(0, 110)), Sums{Levels: c.new}
-		if got := sums.Excess(reference, nil).String() + sums.BlindSpot(reference, nil).String(); got != c.want {
+		if got := sums.Excess(reference, nil).Text.String() + sums.BlindSpot(reference, nil).String(); got != c.want {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
 	}

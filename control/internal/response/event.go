@@ -2,11 +2,15 @@ package response
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/control/internal/ramp"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
+
+// Share has the traffic weights of both colours.
+type Share = sdk.PerColor[int]
 
 // Event says what a change of a release has done, and why. Decisions and displays read its fields, and never its
 // sentence. So the sentence can be reworded and translated.
@@ -39,7 +43,7 @@ const (
 
 // HasShare reports whether the event gives [Event.Color] its part of [Event.Share].
 func (k EventKind) HasShare() bool {
-	return ApproachSentences[k] != "" || k == Moved || k == Resumed || k == TakenBack
+	return ApproachSentences[k] != "" || slices.Contains([]EventKind{Moved, Resumed, TakenBack}, k)
 }
 
 // ApproachSentences has the words for the shares that lead up to a step. Runners of version 0.5.0 read them.

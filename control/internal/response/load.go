@@ -1,195 +1,145 @@
 package response
 
 import (
+	"math"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/finding"
 	"github.com/bluegreen-go/bluegreen/control/internal/message"
-	"github.com/bluegreen-go/bluegreen/control/internal/ramp"
-	"github.com/bluegreen-go/bluegreen/control/internal/retest"
-	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 // The load on one half is a possible cause of harm. A load is a multiple of all traffic in the baseline.
 
 const (
-	// loadMargin is the factor by which a load may exceed the carried one, and still count as carried.
-	loadMargin = 1.1
 	// overloadOnset is how long an overload may have lasted when it is found.
 	overloadOnset = 40 * time.Second
 	// overloadDecay is how long requests may still fail after the load has become equal.
 	overloadDecay = 10 * time.Second
 )
 
-// equalLoad gives each colour half of the requests.
-var equalLoad = sdk.Both(1)
-
-func isEqual(s Share) bool { return s.Blue == s.Green }
-
-// busierColor returns the colour with the larger share.
-func (r *responder) busierColor() sdk.Color {
-	if r.seen.Share.Blue > r.seen.Share.Green {
-		return sdk.Blue
+// recordLoad records the load that a half carries well after the load test, and the time of an overload.
+func (d *decider) recordLoad() {
+	isCarriedWell := d.held() >= briefHold && !d.looksHarmed(d.busierColor())
+	if d.Phase > FirstDrain && isCarriedWell {
+		load := d.busierPart() * max(1, d.Load.SustainedGrowth)
+		d.state.Carried = max(d.state.Carried, math.Round(100*load)/100)
 	}
-	return sdk.Green
-}
-
-func (r *responder) busierPart() float64 { return ramp.PartOf(r.seen.Share, r.busierColor()) }
-
-// carriedPart returns the part of all work that a colour has had at the present share. It has always carried its half.
-func (r *responder) carriedPart(color sdk.Color) float64 {
-	part := ramp.PartOf(r.seen.Share, color)
-	return max(min(part, 0.5), r.seen.Counts.CarriedPart(color, part, r.seen.PublishedAt))
-}
-
-// hasMovedBackgroundWork reports whether the last share of the load test has moved queues or gated jobs.
-func (r *responder) hasMovedBackgroundWork() bool {
-	return r.seen.Phase == FirstDrain && r.seen.Share.Of(r.seen.Plan.First) == 0 && r.seen.Counts.HasBackgroundWork()
-}
-
-// measureLoad records the load that a half carries well after the load test, and the time of an overload.
-func (r *responder) measureLoad() {
-	if r.seen.Phase > FirstDrain && r.held() >= briefHold && !r.looksHarmed(r.busierColor()) {
-		load := r.busierPart() * max(1, r.growth.Sustained)
-		r.state.Carried = max(r.state.Carried, roundToHundredths(load))
-	}
-	if r.state.Hold.Suspect.isLoad() && r.state.Hold.Share != r.seen.Share && r.hasNewCodeOnBusierColor() {
-		r.markOverload()
+	if m := d.state.Experiment(); m.Suspect.isLoad() && m.Share != d.Share {
+		d.markOverload()
 	}
 }
 
-func (r *responder) hasNewCodeOnBusierColor() bool {
-	return r.seen.Verdict != nil && r.busierColor() == r.candidate()
-}
-
-// markOverload keeps the requests of the last seconds out of the verdict.
-func (r *responder) markOverload() {
-	if r.state.Overload.From.IsZero() {
-		r.state.Overload.From = r.now.Add(-overloadOnset)
+// markOverload keeps the requests of the last seconds out of the verdict, if the new code has had the higher load.
+func (d *decider) markOverload() {
+	if !d.hasNewCodeOnBusierColor() {
+		return
 	}
-	r.state.Overload.Until = r.now.Add(overloadDecay)
-}
-
-// isVerdictOutdated reports whether the reports may still show the share at which the new code was overloaded.
-func (r *responder) isVerdictOutdated() bool {
-	return r.now.Before(r.state.Overload.Until.Add(briefHold))
-}
-
-// isRush reports whether the traffic has grown beyond what one half has carried.
-func (r *responder) isRush() bool { return r.growth.Recent > loadMargin*max(1, r.state.Carried) }
-
-// isLoadCarried reports whether a half has already carried the present load of the busier colour.
-func (r *responder) isLoadCarried() bool {
-	return r.busierPart()*max(1, r.growth.Recent) <= loadMargin*r.state.Carried
-}
-
-// looksHarmed reports whether a colour fares worse than the baseline, or fails by the verdict, even without proof.
-func (r *responder) looksHarmed(color sdk.Color) bool {
-	return r.harms.Of(color) != nil || r.failsByVerdict(color)
-}
-
-func (r *responder) failsByVerdict(color sdk.Color) bool {
-	v := r.verdict
-	return color == r.candidate() && (v.Failure != "" || v.FailsPlainly || v.RetestPercent == retest.ForFailures)
+	if d.state.Overload.From.IsZero() {
+		d.state.Overload.From = d.Now.Add(-overloadOnset)
+	}
+	d.state.Overload.Until = d.Now.Add(overloadDecay)
 }
 
 // isOverloaded reports whether the busier colour suffers at a load that no half has been shown to carry.
-func (r *responder) isOverloaded() bool {
-	if isEqual(r.seen.Share) || len(r.state.Baseline) == 0 || r.state.Carried == 0 || r.isLoadCarried() {
+func (d *decider) isOverloaded() bool {
+	if !d.Load.HasBaseline || d.state.Carried == 0 {
 		return false
 	}
-	color := r.busierColor()
-	harm := r.harms.Of(color)
-	isRelapse := r.state.Attempts.ExpectsRelapse && r.hasLeftThisShare()
-	return harm != nil && (harm.IsLasting || isRelapse) || r.failsByVerdict(color)
+	if isEqual(d.Share) || d.isLoadCarried() {
+		return false
+	}
+	color := d.busierColor()
+	if d.state.Attempts.ExpectsRelapse && d.hasLeftThisShare() {
+		return d.looksHarmed(color)
+	}
+	return d.harmOn(color).IsCertain() || d.failsByVerdict(color)
 }
 
-// mayEqualize reports whether equal load is a safe move. A colour that is still on trial gets half of the requests
-// only in a rush, and only if the plan lets the runner decide that. A controller has not started its processes yet.
-func (r *responder) mayEqualize() bool {
-	if !r.mayBeginExperiment() {
+// mayEqualize reports whether equal load is a safe move. The colour on trial gains requests only in a rush.
+func (d *decider) mayEqualize() bool {
+	if !d.mayBeginExperiment() {
 		return false
 	}
-	if r.seen.Phase == FirstDrain || r.busierColor() == r.candidate() {
+	if d.Phase == FirstDrain || d.busierColor() == d.ColorOnTrial() {
 		return true
 	}
-	p := r.seen.Plan
-	isLimited := p.Ramp.Manual || p.Caps.Share > 0 && p.Caps.Share.Part() < 0.5
-	if r.seen.Phase == Ramp && (isLimited || r.seen.Share.Of(p.First) == 0) {
+	return d.isRush() && d.mayRaiseToHalf()
+}
+
+// mayRaiseToHalf reports whether the verdict and the plan let the runner give the colour on trial half of the requests.
+func (in *Input) mayRaiseToHalf() bool {
+	p := in.Plan
+	switch {
+	case in.Findings.Has(finding.Suspect, finding.Worse), in.Moment >= Waiting:
+		return false
+	case p.Deploy.Controller != nil: // it has not started the processes yet
+		return false
+	case in.Phase != Ramp:
+		return true
+	case p.Ramp.Manual, in.Share.Of(p.First) == 0:
 		return false
 	}
-	isCleared := len(r.verdict.Names) == 0 && r.verdict.Failure == ""
-	return r.isRush() && isCleared && p.Deploy.Controller == nil && r.seen.Moment < Waiting
+	return p.Caps.Share == 0 || p.Caps.Share.Part() >= 0.5
 }
 
 // equalize gives both halves equal load, to see whether users recover.
-func (r *responder) equalize() Action {
-	isEqualAlready := isEqual(r.seen.Share) || r.state.Mode() == Experimenting && isEqual(r.state.Hold.Share)
+func (d *decider) equalize() Action {
+	isBecomingEqual := d.state.Mode() == Experimenting && isEqual(d.state.AddedShare())
 	switch {
-	case isEqualAlready:
+	case isEqual(d.Share), isBecomingEqual:
 		return Action{}
-	case !r.mayEqualize() && r.seen.Phase == FirstDrain:
-		return r.notify()
-	case !r.mayEqualize():
+	case !d.mayEqualize() && d.Phase == FirstDrain:
+		return d.notify()
+	case !d.mayEqualize():
 		return Action{}
 	}
 	suspect := Load
-	if r.isRush() {
+	if d.isRush() {
 		suspect = Rush
 	}
-	r.state.Attempts.LeftShare = r.seen.Share
-	if r.seen.Phase == FirstDrain {
-		return r.takeDrainBack(suspect)
+	d.state.Attempts.LeftShare = d.Share
+	if d.Phase == FirstDrain {
+		harm := d.harmOn(d.second())
+		d.state.RestoredAt = time.Time{}
+		return d.takeDrainBack(suspect, message.Join(DescribeHarm(harm.Text), textDrainTakenBack.New()), describeLimit(harm, d.state.Carried))
 	}
-	if r.hasNewCodeOnBusierColor() {
-		r.markOverload()
-	}
-	return r.experiment(suspect, equalLoad, textEqualize.New(message.Color(r.busierColor())))
+	d.markOverload()
+	return d.experiment(suspect, equalLoad, textEqualize.New(message.Color(d.busierColor())))
 }
 
-// takeDrainBack gives the first colour its half again.
-func (r *responder) takeDrainBack(suspect Cause) Action {
-	h := r.harms.Of(r.seen.Plan.First.Other())
-	a := r.experiment(suspect, equalLoad, message.Join(harmMessage(h), textDrainTakenBack.New()))
+// describeLimit says at which load the harm of the load test has begun.
+func describeLimit(harm finding.Finding, carried float64) message.Message {
+	if carried == 1 || harm.Symptom == finding.Undone { // no rate is the limit, or a backlog has hidden it for some shares
+		return DescribeHarm(harm.Text)
+	}
 	limit := textFailsAbove
-	if h.Limit > 0 {
+	if harm.Symptom == finding.Slowness {
 		limit = textSlowAbove
 	}
-	r.state.Hold.setReason(limit.New(h.Usual.Service, message.Color(h.Color), r.state.Carried*h.Rate, h.Rate))
-	if r.state.Carried == 1 || !h.Undone.IsZero() { // no rate is the limit, or a backlog has hidden it for some shares
-		r.state.Hold.setReason(harmMessage(h))
+	return limit.New(harm.Service, message.Color(harm.Color), carried*harm.Rate, harm.Rate)
+}
+
+// awaitOutside keeps as much capacity open as it can, tells people, and asks them if the harm lasts.
+func (d *decider) awaitOutside() Action {
+	m, isExperiment := d.state.Current.(InExperiment)
+	switch {
+	case d.Phase == FirstDrain && !m.TakesDrainBack:
+		return d.equalize()
+	case d.Phase == Ramp && !isExperiment: // the ramp keeps its share
+	case m.Suspect == Outside:
+		if d.hasHarmAtPresentShare() && isEqual(d.Share) {
+			m.HasHarmOutlasted = true
+			d.state.Current = m
+		}
+	case !isEqual(d.Share) && d.seemsWorse(d.busierColor().Other()):
+		return Action{} // equal load would send users to the colour that seems to do worse
+	case d.mayBeginExperiment():
+		return d.experiment(Outside, equalLoad, textOutside.New())
 	}
-	r.state.RestoredAt = time.Time{}
+	if d.harmTime() >= d.patience() {
+		return d.askAboutHarm(Outside, textDetail.New(textOutside.New(), d.describeHarm()))
+	}
+	a := d.notify(textAwaitsEnd.New(textOutside.New()))
+	a.Event.Cause = Outside
 	return a
-}
-
-// awaitsLowerTraffic reports whether the step must wait for the end of a rush. If the rush lasts, the step is tried once.
-func (r *responder) awaitsLowerTraffic() bool {
-	return r.state.Hold.Suspect == Rush && r.isRush() && !r.state.Attempts.ExpectsRelapse && r.held() < r.patience()
-}
-
-// concludeLoad ends an experiment in which equal load has ended the harm. It names a limit only if the harm has
-// returned with the step.
-func (r *responder) concludeLoad() Action {
-	hasFallen := r.state.Hold.Suspect == Rush && !r.isRush()
-	attempts := &r.state.Attempts
-	if attempts.ExpectsRelapse && !hasFallen || attempts.Overloads >= maxAttempts {
-		return r.nameLimit()
-	}
-	attempts.Overloads++
-	attempts.ExpectsRelapse = !hasFallen
-	if hasFallen {
-		return r.repeatStep(textTrafficFell.New())
-	}
-	return r.repeatStep(textRecovered.New())
-}
-
-// nameLimit lets an operator decide, while both halves have equal load.
-func (r *responder) nameLimit() Action {
-	if r.state.TakesDrainBack() {
-		return r.stop(Load, textTooSmall.New(r.state.Hold.reason(), message.Color(r.seen.Plan.First)))
-	}
-	before := r.state.Hold.Before
-	needed := r.state.Traffic * max(ramp.PartOf(before, sdk.Blue), ramp.PartOf(before, sdk.Green))
-	limit := r.state.Carried * r.state.Baseline.Traffic()
-	return r.askAboutHarm(Load, textLimit.New(limit, needed))
 }

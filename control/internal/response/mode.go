@@ -1,72 +1,29 @@
 package response
 
 import (
+	"slices"
+
 	"github.com/bluegreen-go/bluegreen/control/internal/message"
+	"github.com/bluegreen-go/bluegreen/control/internal/ramp"
+	"github.com/bluegreen-go/bluegreen/control/internal/stats"
+	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 // Mode says what the response is doing.
 type Mode string
 
-// The modes; modes.md draws them. [Hold.Purpose] has only values that version 0.5.0 knows, so that its runner can
-// continue each mode.
+// The modes; modes.md draws them.
 const (
-	Following     Mode = ""         // the steps of the plan set the share
-	Approaching   Mode = "approach" // added shares lead up to the step
-	FallingBack   Mode = "fallback" // a suspected colour waits for its verdict with its first share
-	Experimenting Mode = "retest"   // another share shows the cause of harm; see [Hold.Suspect]
-	Resuming      Mode = "resume"   // the share from before a fallback or an experiment returns
-	Witnessing    Mode = "witness"  // the old code has returned, and proves itself with few requests
-	Dismissing    Mode = "dismiss"  // it has done worse, and loses its share
-	Sparing       Mode = "withdraw" // one colour suffers alone with the same code, and loses its share
-	Stopping      Mode = "stop"     // the release must stop; stored as [State.StopReason]
+	Following     Mode = ""           // the steps of the plan set the share
+	Approaching   Mode = "approach"   // added shares lead up to the step
+	FallingBack   Mode = "fallback"   // a suspected colour waits for its verdict with its first share
+	Experimenting Mode = "experiment" // another share shows the cause of harm
+	Resuming      Mode = "resume"     // the share from before a move returns
+	Witnessing    Mode = "witness"    // the old code has returned, and proves itself with few requests
+	Dismissing    Mode = "dismiss"    // it has done worse, and loses its share
+	Sparing       Mode = "spare"      // one colour suffers alone with the same code, and loses its share
+	Stopping      Mode = "stop"       // the release must stop
 )
-
-// storedRestore is the [Hold.Purpose] of an experiment in the first drain.
-const storedRestore Mode = "restore"
-
-// Mode returns the mode that follows from the stored fields.
-func (s State) Mode() Mode {
-	switch {
-	case s.StopReason != "":
-		return Stopping
-	case s.Hold.Purpose == storedRestore:
-		return Experimenting
-	case s.Hold.Suspect == OldCode:
-		return Witnessing
-	case s.Hold.Suspect == Processes:
-		return Sparing
-	case s.Hold.Purpose == Resuming && s.Hold.IsWitness:
-		return Dismissing
-	}
-	return s.Hold.Purpose
-}
-
-// respond judges the last move, and then calls the function of the present mode.
-func (r *responder) respond() Action {
-	if a := r.judgeMove(); a.Kind != Stay {
-		return a
-	}
-	if a := r.reactToLostRuns(); a.Kind != Stay {
-		return a
-	}
-	switch r.state.Mode() {
-	case FallingBack:
-		return r.reactOr(r.continueFallback)
-	case Experimenting:
-		return r.reactOr(r.continueExperiment)
-	case Resuming:
-		return r.reactOr(r.continueResumption)
-	case Witnessing:
-		return r.continueWitness()
-	case Dismissing:
-		return r.continueDismissal()
-	case Sparing:
-		return r.continueSparing()
-	case Stopping:
-		return r.stop(Unknown, message.Text(r.state.StopReason))
-	}
-	return r.reactOr(r.advance)
-}
 
 // HasOwnShare reports whether the runner must publish [State.AddedShare].
 func (m Mode) HasOwnShare() bool { return m != Following && m != Stopping }
@@ -75,26 +32,105 @@ func (m Mode) HasOwnShare() bool { return m != Following && m != Stopping }
 func (m Mode) SuspendsStep() bool { return m.HasOwnShare() && m != Approaching }
 
 // DefersMissing reports whether the share of the mode must not wait for missing processes.
-func (m Mode) DefersMissing() bool { return m == Experimenting || m == Witnessing || m == Dismissing }
-
-// isTrial reports whether a finding has moved traffic, and the move is still in force.
-func (m Mode) isTrial() bool {
-	return m == FallingBack || m == Experimenting || m == Witnessing || m == Sparing
+func (m Mode) DefersMissing() bool {
+	return slices.Contains([]Mode{Experimenting, Witnessing, Dismissing}, m)
 }
 
-// TakesDrainBack reports whether an experiment gives the first colour its half again, before its deployment.
-func (s State) TakesDrainBack() bool { return s.Hold.Purpose == storedRestore }
+// ModeState is a mode with its own fields. Its types are values, so a copy of a [State] is independent.
+type ModeState interface {
+	mode() Mode
+	share() Share
+}
 
-// TakesStepBack reports whether the added share undoes a step of the plan, to protect users.
-func (s State) TakesStepBack() bool { return s.TakesDrainBack() || s.Mode() == Sparing }
+// Move is a share that a finding has caused.
+type Move struct {
+	// Share is what the runner publishes. It is never zero, and may not be in force yet.
+	Share Share
+	// Before is the share of the step, which returns at the end. A move that follows another one keeps it.
+	Before Share
+	// From is the share that was in force when this move began, and Unserved has the failed and slow requests of its
+	// last seconds. Both are zero in the first move of a witness, and after a move was taken back.
+	From     Share
+	Unserved stats.Counts
+}
 
-// AddedShare returns the share of a mode that has its own, and the reason of one that takes a step back.
-func (s State) AddedShare() (share Share, reason string) { return s.Hold.Share, s.Hold.Reason }
+// InApproach is the state of [Approaching]. [State.Approach] has begun, and is not over.
+type InApproach struct {
+	Share Share // the present share of the approach; never zero
+}
 
-// HasBegunApproach reports whether the step has passed the gates before it, and has had an added share.
-func (s State) HasBegunApproach() bool { return s.Approach.HasBegun }
+// InFallback is the state of [FallingBack]. The move gives the colour on trial less than the step does.
+type InFallback struct{ Move }
 
-// HasRestoredFirstColor reports whether the first drain was taken back, and has not begun again.
-func (s State) HasRestoredFirstColor() bool {
-	return (s.Mode() == Stopping || s.TakesDrainBack()) && !s.RestoredAt.IsZero()
+// InExperiment is the state of [Experimenting].
+type InExperiment struct {
+	Move
+
+	// Suspect is the cause that the experiment tests or has found. It is never [OldCode] or [Processes], which have their own modes.
+	Suspect Cause
+	// HasHarmOutlasted means that harm from [Outside] has continued at equal load. Each move resets it.
+	HasHarmOutlasted bool
+	// HasWitness means that the old code is a witness. It is true only in the phase [FullLoad].
+	HasWitness bool
+	// TakesDrainBack is true exactly in the phase [FirstDrain]. The share is equal then.
+	TakesDrainBack bool
+	// Reason is for the stop that may follow. It is zero unless TakesDrainBack is true.
+	Reason message.Message
+}
+
+// InResumption is the state of [Resuming]. It ends when the runner has tried to publish the share.
+type InResumption struct {
+	Share Share // [Move.Before] of the move that has ended
+}
+
+// InWitness is the state of [Witnessing]. The move gives the second colour less than half of the requests.
+type InWitness struct{ Move }
+
+// InDismissal is the state of [Dismissing].
+type InDismissal struct {
+	Share  Share           // gives the first colour all requests
+	Reason message.Message // the figures against the witness; never zero
+}
+
+// InSparing is the state of [Sparing].
+type InSparing struct {
+	Move
+
+	Color  sdk.Color       // the colour that suffers; never neutral
+	Reason message.Message // the question about its processes; never zero
+}
+
+// InStop is the state of [Stopping]. Only the input of an operator ends it.
+type InStop struct {
+	Reason string // fails the release as soon as it is neither paused nor failed; never empty
+}
+
+func (InApproach) mode() Mode   { return Approaching }
+func (InFallback) mode() Mode   { return FallingBack }
+func (InExperiment) mode() Mode { return Experimenting }
+func (InResumption) mode() Mode { return Resuming }
+func (InWitness) mode() Mode    { return Witnessing }
+func (InDismissal) mode() Mode  { return Dismissing }
+func (InSparing) mode() Mode    { return Sparing }
+func (InStop) mode() Mode       { return Stopping }
+
+func (m Move) share() Share         { return m.Share }
+func (m InApproach) share() Share   { return m.Share }
+func (m InResumption) share() Share { return m.Share }
+func (m InDismissal) share() Share  { return m.Share }
+func (InStop) share() Share         { return Share{} }
+
+// moving is the state of a mode that has a [Move].
+type moving interface{ move() Move }
+
+func (m Move) move() Move { return m }
+
+// gainer returns the colour that has more requests than in the step, or [sdk.Neutral].
+func (m Move) gainer() sdk.Color {
+	for _, color := range sdk.Colors {
+		if ramp.PartOf(m.Share, color) > ramp.PartOf(m.Before, color) {
+			return color
+		}
+	}
+	return sdk.Neutral
 }

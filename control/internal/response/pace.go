@@ -20,8 +20,8 @@ const (
 )
 
 const (
-	// minTraffic is the number of requests a second below which a brief hold shows nothing.
-	minTraffic = 1
+	// MinTraffic is the number of requests a second below which a brief hold shows nothing.
+	MinTraffic = 1
 	// secondStartRate is the number of requests a second with which the second colour begins.
 	secondStartRate = 4
 	// witnessGrowth is the factor by which the share of a witness rises.
@@ -38,8 +38,8 @@ type Pace struct {
 	Plan *plan.Plan
 	// Traffic is the number of requests a second in the busiest service; 0: unknown.
 	Traffic float64
-	// IsFix means that the baseline already fails. The new code then does not wait for a load test.
-	IsFix bool
+	// SkipsLoadTest means that the baseline already fails, so the new code must not wait.
+	SkipsLoadTest bool
 }
 
 // AddsHolds reports whether the plan and the traffic leave time for a baseline.
@@ -51,7 +51,7 @@ func (p Pace) limit(hold time.Duration) time.Duration {
 	switch {
 	case p.Plan.Health() == nil, len(p.Plan.Ramp.Steps) == 0:
 		return 0
-	case longest < briefHold, p.Traffic < minTraffic:
+	case longest < briefHold, p.Traffic < MinTraffic:
 		return 0
 	}
 	return min(hold, longest)
@@ -60,7 +60,7 @@ func (p Pace) limit(hold time.Duration) time.Duration {
 // Before returns how long the previous share must have been in force when a step begins.
 func (p Pace) Before(step plan.Step) time.Duration {
 	switch {
-	case p.beginsDrain(step) && p.IsFix:
+	case p.beginsDrain(step) && p.SkipsLoadTest:
 		return p.limit(briefHold)
 	case p.beginsDrain(step):
 		return p.limit(baselineHold)
@@ -72,7 +72,10 @@ func (p Pace) Before(step plan.Step) time.Duration {
 
 func (p Pace) beginsDrain(step plan.Step) bool {
 	own := p.Plan.Drain.Steps
-	return PhaseOf(step) == FirstDrain && (len(own) == 0 || step.Share == own[0].Split(p.Plan.First))
+	if PhaseOf(step) != FirstDrain {
+		return false
+	}
+	return len(own) == 0 || step.Share == own[0].Split(p.Plan.First)
 }
 
 // After returns how long the release watches the result of a step, apart from the holds of the plan.
@@ -81,11 +84,6 @@ func (p Pace) After(step plan.Step) time.Duration {
 		return 0
 	}
 	return max(p.limit(fullHold), p.Plan.Verify.FinalHold)
-}
-
-// EndsBalance reports whether a step gives the second colour its half.
-func EndsBalance(step plan.Step) bool {
-	return PhaseOf(step) == SecondColor && step.Share.Blue == step.Share.Green
 }
 
 // minStartPart is the part of the start rate with which the ramp "doubling" may begin. The traffic is only an
@@ -100,7 +98,8 @@ func (p Pace) Skips(step plan.Step) bool {
 		return false
 	}
 	part := ramp.PartOf(step.Share, p.Plan.First)
-	return p.Traffic > 0 && part*p.Traffic < minStartPart*r.StartRate && part < r.Steps[len(r.Steps)-1].Part()
+	isTooSmall := p.Traffic > 0 && part*p.Traffic < minStartPart*r.StartRate
+	return isTooSmall && part < r.Steps[len(r.Steps)-1].Part()
 }
 
 // FirstStep returns the first share of the ramp that is not skipped.
@@ -120,7 +119,9 @@ func (p Pace) Approach(step plan.Step, firstStep Share) (shares []Share) {
 		return p.rampStart(firstStep)
 	case !p.AddsHolds():
 		return nil
-	case phase == FirstDrain && len(p.Plan.Drain.Steps) == 0 && !p.IsFix:
+	case phase == FirstDrain && p.SkipsLoadTest:
+		return nil
+	case phase == FirstDrain && len(p.Plan.Drain.Steps) == 0:
 		for _, percent := range drainShares {
 			shares = append(shares, percent.Split(p.Plan.First))
 		}

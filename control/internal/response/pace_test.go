@@ -3,8 +3,11 @@ package response
 import (
 	"testing"
 
+	"pgregory.net/rapid"
+
 	"github.com/bluegreen-go/bluegreen/control/internal/ramp"
 	"github.com/bluegreen-go/bluegreen/control/plan"
+	"github.com/bluegreen-go/bluegreen/internal/test/property"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -21,4 +24,36 @@ func TestDoublingBeginsNearItsStartRate(t *testing.T) {
 			}
 		}
 	}
+}
+
+func drawPlan(t *rapid.T) *plan.Plan {
+	p, err := plan.Parse("apiVersion: bluegreen/v1\nchannel: c\nrelease: r\nfirst: blue\ndeploy: {command: x}\nramp: " + rapid.SampledFrom([]string{
+		"{startRate: 1, steps: doubling, hold: auto}", "{steps: [5, 50], hold: 20s}", "{steps: [50], hold: 5s}", "{}",
+	}).Draw(t, "ramp"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return p
+}
+
+func TestAddedHoldsAreNoLongerThanThoseOfTheRamp(t *testing.T) {
+	property.Check(t, func(t *rapid.T) {
+		p := Pace{drawPlan(t), float64(rapid.IntRange(0, 1e6).Draw(t, "traffic")), false}
+		most := max(p.Plan.Ramp.Hold, p.Plan.Ramp.MaxHold)
+		if p.Traffic == 0 {
+			most = 0
+		}
+		for _, step := range p.Plan.Steps() {
+			longest, shares := max(p.Before(step), p.After(step)), p.Approach(step, p.FirstStep())
+			if hold, _ := p.ApproachHold(step); len(shares) > 0 {
+				longest = max(longest, hold)
+			}
+			if longest > most {
+				t.Fatalf("%s: got a hold of %s, want at most %s", step, longest, most)
+			}
+			if EndsBalance(step) && len(shares) > 0 && ramp.PartOf(shares[0], sdk.Green)*p.Traffic > max(secondStartRate+1e-6, p.Traffic/9999) {
+				t.Fatalf("green begins with %v", shares[0])
+			}
+		}
+	})
 }

@@ -66,9 +66,7 @@ var (
 
 // The processes of one colour.
 var (
-	textSpare         = message.Declare("response.spare", "%s fails with the code that works on %s")
-	textProcesses     = message.Declare("response.processes", "both colours run the same code, so check the processes of %s (%s). A leak in the code would look the same. promote gives them traffic again: %s")
-	textMoreProcesses = message.Declare("response.more-processes", "%s and %d more")
-	textNoProcess     = message.Declare("response.no-process", "none of them reports")
-	textOtherSuffers  = message.Declare("response.other-suffers", "%s suffers too, so the processes of %s are not the cause")
+	textSpare        = message.Declare("response.spare", "%s fails with the code that works on %s")
+	textProcesses    = message.Declare("response.processes", "both colours run the same code, so check the processes of %s (%s). A leak in the code would look the same. promote gives them traffic again: %s")
+	textOtherSuffers = message.Declare("response.other-suffers", "%s suffers too, so the processes of %s are not the cause")
 )

@@ -1,11 +1,7 @@
 package response
 
 import (
-	"fmt"
-	"slices"
-	"strings"
-
-	"github.com/bluegreen-go/bluegreen/control/internal/baseline"
+	"github.com/bluegreen-go/bluegreen/control/internal/finding"
 	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/control/internal/ramp"
 	"github.com/bluegreen-go/bluegreen/control/internal/stats"
@@ -15,129 +11,102 @@ import (
 // If both colours run the same code and only one suffers, its processes are the cause. A deployment of the old code
 // would restart them, and so convict good code. The runner only moves the traffic, and lets an operator decide.
 
-const (
-	// processesFinding is the name under which a question asks about the processes of a colour.
-	processesFinding = "processes"
-	// maxNamedProcesses keeps room for the figures in the stored reason.
-	maxNamedProcesses = 3
-)
-
 // firstSuffersAlone reports whether the second colour is well while the first one suffers. Code that fails under load
-// looks the same until both have equal load. So the finding waits for that, unless the plan holds a smaller share.
-func (r *responder) firstSuffersAlone() bool {
-	first := r.seen.Plan.First
-	isComparable := isEqual(r.seen.Share) || r.seen.Moment == Holding || r.seen.Moment == Waiting
-	return isComparable && r.hasLastingHarm() && !r.looksHarmed(first.Other()) && !r.seen.IsByHand &&
-		(r.contrast(first, r.seen.PublishedAt).Evidence() >= stats.Certain || r.stallsAlone(first))
+// looks the same until both have equal load. So the condition waits for that, unless the plan holds a smaller share.
+func (in *Input) firstSuffersAlone() bool {
+	isHeldByPlan := in.Moment == Holding || in.Moment == Waiting
+	switch {
+	case in.IsByHand:
+		return false
+	case !isEqual(in.Share) && !isHeldByPlan:
+		return false
+	case !in.hasLastingHarm(), in.looksHarmed(in.second()):
+		return false
+	}
+	first := in.Plan.First
+	return in.Findings.On(finding.WorseAtShare, first).IsCertain() || in.Findings.On(finding.StallsAlone, first).Exists()
 }
 
 // spare moves traffic from the colour that suffers to the other one.
-func (r *responder) spare(f Finding) Action {
-	if r.state.Mode() == Resuming { // the finding is about the time before
+func (d *decider) spare(c Condition) Action {
+	if d.state.Mode() == Resuming { // the finding is about the time before
 		return Action{}
 	}
-	sick := r.seen.Plan.First.Other()
-	service := r.verdict.Service
-	figures := message.Text(r.verdict.Failure)
-	if f == FirstSuffersAlone {
-		sick = r.seen.Plan.First
-		service = r.harm.Usual.Service
-		figures = r.harm.Message()
-		if c := r.contrast(sick, r.seen.PublishedAt); c.Evidence() >= stats.Certain {
-			figures = c.Message()
+	f := d.Findings.First(finding.Worse)
+	if c == FirstSuffersAlone {
+		f = d.harm()
+		if contrast := d.Findings.On(finding.WorseAtShare, f.Color); contrast.IsCertain() {
+			f.Text = contrast.Text
 		}
 	}
+	sick := f.Color
 	good := sick.Other()
-	a := r.move(Experimenting, Event{Cause: Processes, Color: good, Share: r.carriedShare(good), Reason: textSpare.New(message.Color(sick), message.Color(good))})
-	r.state.Hold.Spared = sick
-	r.state.Hold.setReason(textProcesses.New(message.Color(sick), nameProcesses(r.seen.Reports, service, sick), figures))
-	return a
+	m := InSparing{Move: d.newMove(d.carriedShare(good)), Color: sick, Reason: textProcesses.New(message.Color(sick), f.Processes, f.Text)}
+	return d.enter(m, Event{Kind: Moved, Cause: Processes, Color: good, Reason: textSpare.New(message.Color(sick), message.Color(good))})
 }
 
 // carriedShare gives a colour as much traffic as a half has carried, and no less than it has.
-func (r *responder) carriedShare(color sdk.Color) Share {
-	if !r.isRush() {
+func (d *decider) carriedShare(color sdk.Color) Share {
+	if !d.isRush() {
 		return Share{}.With(color, 1)
 	}
-	percent := int(100 * max(1, r.state.Carried) / r.growth.Recent)
-	if float64(percent) <= 100*ramp.PartOf(r.seen.Share, color) {
-		return r.seen.Share
+	percent := int(100 * max(1, d.state.Carried) / d.Load.Growth)
+	if float64(percent) <= 100*ramp.PartOf(d.Share, color) {
+		return d.Share
 	}
 	return sdk.Both(100-percent).With(color, percent)
 }
 
-// nameProcesses lists the processes of a service on a colour, or all of the colour if that service has none.
-func nameProcesses(reports []sdk.Report, service string, color sdk.Color) message.Message {
-	var names []string
-	for i := range reports {
-		if id := &reports[i].Identity; id.Color == color && (id.Service == service || service == "") {
-			names = append(names, fmt.Sprintf("%s %s:%d", id.Service, id.Host, id.PID))
+// next asks about the processes when the good colour has carried the traffic for a while.
+func (m InSparing) next(d *decider) Action {
+	switch {
+	case d.state.takeAnswer(processesFinding):
+		return m.tryAgain(d)
+	case d.Moment == Working: // the share is not in force yet
+		return Action{}
+	case ramp.PartOf(d.Share, m.Color) > ramp.PartOf(m.Share, m.Color) && d.Moment != Asking:
+		return d.stop(Unknown, textShareKept.New(m.Reason))
+	}
+	if a := m.reactToOtherColor(d); a.Kind != Stay {
+		return a
+	}
+	hold := briefHold
+	if d.harm().Exists() {
+		hold = witnessDelay
+	}
+	if !d.mayAsk() || d.held() < hold {
+		return Action{}
+	}
+	d.state.Asked = []string{processesFinding}
+	return Action{Question, Event{Kind: Asked, Cause: Processes, Color: m.Color, Reason: m.Reason}}
+}
+
+// reactToOtherColor continues the search for the cause if the good colour suffers too. It may be the code after all.
+func (m InSparing) reactToOtherColor(d *decider) Action {
+	switch {
+	case !d.hasLastingHarm(), d.isRush():
+	case d.hasJustTakenBack() && !d.hasHarmAtPresentShare():
+	case m.Color == d.second():
+		if d.mayBeginWitness() {
+			return d.beginWitness(d.describeHarm())
 		}
+	case d.mayAsk() && !m.hasDoneWorse(d.Input):
+		return m.resume(d, Processes, textOtherSuffers.New(message.Color(d.second()), message.Color(m.Color)))
 	}
-	slices.Sort(names)
-	switch {
-	case len(names) == 0 && service != "":
-		return nameProcesses(reports, "", color)
-	case len(names) == 0:
-		return textNoProcess.New()
-	case len(names) > maxNamedProcesses:
-		return textMoreProcesses.New(strings.Join(names[:maxNamedProcesses], ", "), len(names)-maxNamedProcesses)
-	}
-	return message.Text(strings.Join(names, ", "))
+	return Action{}
 }
 
-// continueSparing asks about the processes when the good colour has carried the traffic for a while. If that colour
-// suffers too, the code may be the cause after all, and the search for it goes on.
-func (r *responder) continueSparing() Action {
-	first := r.seen.Plan.First
-	sick := r.state.Spared(first)
-	suffersToo := r.hasLastingHarm() && !r.isRush() && (!r.hasJustTakenBack() || r.hasHarmAtPresentShare())
-	switch {
-	case slices.Contains(r.state.Accepted, processesFinding):
-		return r.tryProcessesAgain()
-	case r.seen.Moment == Working: // the share is not in force yet
-		return Action{}
-	case ramp.PartOf(r.seen.Share, sick) > ramp.PartOf(r.state.Hold.Share, sick) && r.seen.Moment != Asking:
-		return r.stop(Unknown, textShareKept.New(r.state.Hold.reason()))
-	case suffersToo && sick != first && r.mayBeginWitness():
-		return r.beginWitness()
-	case !r.mayAsk():
-		return Action{}
-	case suffersToo && sick == first && !r.hasDoneWorse(sick):
-		return r.resume(textOtherSuffers.New(message.Color(first.Other()), message.Color(first)))
-	case r.held() < briefHold, r.harm != nil && r.held() < witnessDelay:
-		return Action{}
-	}
-	r.state.Asked = []string{processesFinding}
-	return Action{Question, Event{Kind: Asked, Cause: Processes, Color: sick, Reason: r.state.Hold.reason()}}
-}
-
-// hasDoneWorse reports whether a spared colour did worse before the move than the other one does now. It suffered
+// hasDoneWorse reports whether the spared colour did worse before the move than the other one does now. It suffered
 // alone then, so all unserved requests were its own.
-func (r *responder) hasDoneWorse(sick sdk.Color) bool {
-	trial := r.state.Hold.Trial
-	own := trial.Unserved
-	own.Total = max(own.Bad, int64(float64(own.Total)*ramp.PartOf(trial.From, sick)))
-	return baseline.EvidenceOfWorse(own, r.unserved(r.seen.PublishedAt, sick.Other())) >= stats.Suspicious
+func (m InSparing) hasDoneWorse(in *Input) bool {
+	own := m.Unserved
+	own.Total = max(own.Bad, int64(float64(own.Total)*ramp.PartOf(m.From, m.Color)))
+	return stats.EvidenceOfWorse(own, in.unserved(m.Color.Other())) >= stats.Suspicious
 }
 
-// tryProcessesAgain applies the answer of an operator. It excuses nothing: processes that still fail lose their traffic again.
-func (r *responder) tryProcessesAgain() Action {
-	r.state.Accepted = slices.DeleteFunc(slices.Clone(r.state.Accepted), func(name string) bool { return name == processesFinding })
-	r.state.Overload = Span{From: r.now.Add(-experimentMemory), Until: r.now} // the verdict forgets their earlier requests
-	r.state.Cover = r.now.Add(fullHold)
-	return r.resume(textContinued.New())
-}
-
-// Spared returns the colour whose processes are blamed, or [sdk.Neutral]. Version 0.5.0 stores no colour.
-func (s State) Spared(first sdk.Color) sdk.Color {
-	switch {
-	case s.Mode() != Sparing:
-		return sdk.Neutral
-	case s.Hold.Spared != sdk.Neutral:
-		return s.Hold.Spared
-	case s.Hold.Share.Of(first) < s.Hold.Share.Of(first.Other()):
-		return first
-	}
-	return first.Other()
+// tryAgain applies the answer of an operator. It excuses nothing: processes that still fail lose their traffic again.
+func (m InSparing) tryAgain(d *decider) Action {
+	d.state.Overload = Span{From: d.Now.Add(-experimentMemory), Until: d.Now} // the verdict forgets their earlier requests
+	d.state.Cover = d.Now.Add(fullHold)
+	return m.resume(d, Processes, textContinued.New())
 }

@@ -1,62 +1,51 @@
 package response
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/control/internal/baseline"
+	"github.com/bluegreen-go/bluegreen/control/internal/finding"
 	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// Share has the traffic weights of both colours.
-type Share = sdk.PerColor[int]
-
-// State is the memory of the response. A release stores it with each change. No function changes its slices.
+// State is the memory of the decisions. No function changes the elements of its slices.
 type State struct {
-	// MayWitness means that the plan allows a witness, and that the release has had none.
-	MayWitness bool `yaml:"mayWitness,omitempty"`
+	// Current is the mode with its own fields. It is nil in [Following]. All other fields outlast a mode.
+	Current ModeState
 
-	Baseline baseline.Sample `yaml:"baseline,flow,omitempty"`
-	// Excused has levels that the new code does not cause, or that an operator has accepted.
-	Excused baseline.Sample `yaml:"excused,flow,omitempty"`
-	Tally   baseline.Tally  `yaml:"tally,flow,omitempty"`
-	Skipped SkippedJobs     `yaml:"skipped,flow,omitempty"`
-	// Traffic is the last known number of requests a second in the busiest service. RampTraffic is its value
-	// before the ramp.
-	Traffic     float64 `yaml:"traffic,omitempty"`
-	RampTraffic float64 `yaml:"rampTraffic,omitempty"`
+	// Approach belongs to the present step. A move interrupts it, and keeps it.
+	Approach Approach
+	// Attempts belongs to the last deployment.
+	Attempts Attempts
+	// Completion is zero until the second deployment.
+	Completion Completion
+	// Told keeps the runner from repeating a message.
+	Told Told
+
+	// MayWitness means that the plan allows a witness, and that the release has had none. It never becomes true again.
+	MayWitness bool
 	// Carried is the largest load that a half has carried well, as a multiple of all traffic in the baseline.
-	Carried float64 `yaml:"carried,omitempty"`
-	// Overload is the time in which the new code had a higher load, and more than the old code. It proves nothing.
-	Overload Span `yaml:"overload,flow,omitempty"`
-	// RestoredAt is when the first drain was last taken back. A new baseline has only later requests.
-	RestoredAt time.Time `yaml:"restoredAt,omitempty"`
-	// Harm says how users fare worse than in the baseline at present; "" if they do not.
-	Harm string `yaml:"harm,omitempty"`
-	// Episode has the times of harm that is not excused.
-	Episode    Episode          `yaml:"episode,flow,omitempty"`
-	Silence    baseline.Silence `yaml:"silence,flow,omitempty"`
-	Completion Completion       `yaml:"completion,flow,omitempty"`
-	// NotifiedIn is the last phase in which people were told of harm.
-	NotifiedIn Phase `yaml:"notifiedIn,omitempty"`
-	// Incidents is for the history. A change of the release would interrupt its deployment, so the log lacks them.
-	Incidents []Incident `yaml:"incidents,omitempty"`
-
-	Approach Approach `yaml:"approach,flow,omitempty"`
-	Hold     Hold     `yaml:"hold,flow,omitempty"`
-	// StopReason stops the release as soon as it is neither paused nor failed.
-	StopReason string `yaml:"stop,omitempty"`
+	// It is 0.5 before the first drain, and only grows after it. 0 means unknown.
+	Carried float64
+	// Overload is a time whose requests the verdict ignores, because they say nothing about the code.
+	Overload Span
+	// RestoredAt is when the first drain was last taken back. It is zero until that share is in force.
+	RestoredAt time.Time
 	// Cover is the time up to which all processes must have reported before the share rises.
-	Cover    time.Time `yaml:"cover,omitempty"`
-	Attempts Attempts  `yaml:"attempts,flow,omitempty"`
-	// Asked and Accepted have the names of findings.
-	Asked    []string `yaml:"asked,flow,omitempty"`
-	Accepted []string `yaml:"accepted,flow,omitempty"`
+	Cover time.Time
+	// Asked has the names of the findings in the last question. The answer moves them to Accepted.
+	Asked, Accepted []string
 }
+
+// The names under which questions ask about something else than a finding of the verdict. The next decision
+// removes them from [State.Accepted].
+const (
+	harmFinding      = "harm"
+	processesFinding = "processes"
+)
 
 // Span is a period of time. The zero value is empty.
 type Span struct {
@@ -66,34 +55,43 @@ type Span struct {
 
 // Approach is the series of added shares that leads up to the present step.
 type Approach struct {
-	HasBegun bool    `yaml:"begun,omitempty"`
-	Left     []Share `yaml:"left,omitempty"`
-	IsOver   bool    `yaml:"over,omitempty"`
+	HasBegun bool    `yaml:"begun,omitempty"` // the other fields are zero without it
+	Left     []Share `yaml:"left,omitempty"`  // the shares after the present one
+	IsOver   bool    `yaml:"over,omitempty"`  // the step may begin; Left is empty
 }
 
-// Hold is a share that is no step of the plan. The runner publishes it, and leaves the step until the hold ends.
-type Hold struct {
-	Purpose Mode   `yaml:"purpose,omitempty"` // read it through [State.Mode]
-	Share   Share  `yaml:"share,omitempty"`
-	Before  Share  `yaml:"before,omitempty"` // the share that it has replaced
-	Reason  string `yaml:"reason,omitempty"` // for the stop or the question at its end
-	// Text is Reason in the form that the panel translates.
-	Text   message.Message `yaml:"text,omitempty"`
-	Trial  Trial           `yaml:"trial,omitempty"`
-	Spared sdk.Color       `yaml:"spared,omitempty"` // read it through [State.Spared]
-	// Suspect is the cause that an experiment has found or tests. IsWitness means that it follows a witness's deployment.
-	Suspect   Cause `yaml:"suspect,omitempty"`
-	IsWitness bool  `yaml:"witness,omitempty"`
-	// HasHarmOutlasted means that the harm has continued at the share of an experiment.
-	HasHarmOutlasted bool `yaml:"outlasted,omitempty"`
+// maxAttempts limits the fallbacks, and the experiments of one kind. A fault that needs load vanishes in each.
+const maxAttempts = 2
+
+// Attempts counts the fallbacks and experiments of one deployment. A time is zero until its first event.
+type Attempts struct {
+	Fallbacks   int       `yaml:"fallbacks,omitempty"`      // at most maxAttempts
+	Comparisons int       `yaml:"failureRetests,omitempty"` // of failures, without a conviction
+	FailuresEnd time.Time `yaml:"failuresEnd,omitempty"`    // of the last of them
+	SlownessEnd time.Time `yaml:"slownessEnd,omitempty"`    // of the last comparison of durations
+	TakenBackAt time.Time `yaml:"takenBackAt,omitempty"`    // of the last move that has done harm
+	Overloads   int       `yaml:"overloads,omitempty"`      // that equal load has ended; at most maxAttempts
+	// ExpectsRelapse means that equal load has ended harm, and that the step is tried again with the same traffic.
+	ExpectsRelapse bool  `yaml:"expectsRelapse,omitempty"`
+	LeftShare      Share `yaml:"leftShare,omitempty"` // at which the last fallback or overload has begun
 }
 
-func (h *Hold) setReason(m message.Message) {
-	h.Reason = m.String()
-	h.Text = m
+// Completion has what speaks against the end of the release.
+type Completion struct {
+	// Harm is the last lasting harm since the second deployment, or in the present extension of the last watch.
+	Harm       message.Message `yaml:"harm,omitempty"`
+	Extensions int             `yaml:"extensions,omitempty"` // at most maxExtensions
+	IsAccepted bool            `yaml:"accepted,omitempty"`   // by an operator, in the last watch
 }
 
-func (h Hold) reason() message.Message { return h.Text.OrText(h.Reason) }
+// Told says what people know already.
+type Told struct {
+	Episode  time.Time // the beginning of the last episode that they were told of
+	Phase    Phase     // in which that happened
+	LostRuns bool      // stays true for the whole release
+	// Incidents is for the history. A change of the release would interrupt its deployment, so the log lacks them.
+	Incidents []Incident
+}
 
 // Incident is harm that people were told of.
 type Incident struct {
@@ -104,123 +102,146 @@ type Incident struct {
 // maxIncidents limits the size of the stored release. The first ones stay.
 const maxIncidents = 10
 
-// Attempts counts the fallbacks and experiments of one deployment.
-type Attempts struct {
-	Fallbacks      int       `yaml:"fallbacks,omitempty"`
-	FailureRetests int       `yaml:"failureRetests,omitempty"`
-	FailuresEnd    time.Time `yaml:"failuresEnd,omitempty"` // of the last comparison of each kind
-	SlownessEnd    time.Time `yaml:"slownessEnd,omitempty"`
-	TakenBackAt    time.Time `yaml:"takenBackAt,omitempty"` // of the last move that has done harm
-	Overloads      int       `yaml:"overloads,omitempty"`
-	// ExpectsRelapse means that equal load has ended harm, and that the step is tried again with the same traffic.
-	ExpectsRelapse bool  `yaml:"expectsRelapse,omitempty"`
-	LeftShare      Share `yaml:"leftShare,omitempty"` // at which the last fallback or overload has begun
-}
-
-// Begin returns the state of a new release.
-func Begin(p *plan.Plan) State {
-	return State{MayWitness: p.Verify.AllowsWitness()}
-}
-
-// Pace returns the pace at the last known traffic.
-func (s State) Pace(p *plan.Plan) Pace {
-	isFix := s.Baseline.IsFailing() && s.RestoredAt.IsZero() && !s.Approach.HasBegun
-	return Pace{Plan: p, Traffic: s.Traffic, IsFix: isFix}
-}
-
-// RampPace returns the pace that decides which steps the ramp skips. It does not change during the ramp.
-func (s State) RampPace(p *plan.Plan) Pace {
-	return Pace{Plan: p, Traffic: s.RampTraffic}
-}
-
-// WithMeasurementsOf returns a stored state with what a runner has measured since. The input of an operator stores
-// no measurements, and one of an earlier version drops the fields that it does not know.
-func (s State) WithMeasurementsOf(known State) State {
-	s.Carried = cmp.Or(s.Carried, known.Carried)
-	s.Traffic = cmp.Or(s.Traffic, known.Traffic)
-	if len(known.Incidents) > len(s.Incidents) {
-		s.Incidents = known.Incidents
+// Mode returns the present mode.
+func (s State) Mode() Mode {
+	if s.Current == nil {
+		return Following
 	}
-	if known.Silence.SeenAt.After(s.Silence.SeenAt) {
-		s.Silence = known.Silence
-	}
-	if known.Completion.Watched.Until > s.Completion.Watched.Until {
-		s.Completion = known.Completion
-	}
-	if known.Episode.SeenAt.After(s.Episode.SeenAt) || known.Episode.CheckedAt.After(s.Episode.CheckedAt) {
-		s.Episode = known.Episode
-	}
-	if known.Overload.Until.After(s.Overload.Until) {
-		s.Overload = known.Overload
-	}
-	s.Skipped = s.Skipped.merge(known.Skipped)
-	s.Baseline = s.Baseline.Fill(known.Baseline)
-	if known.Tally.Until > s.Tally.Until {
-		s.Tally = known.Tally
-	}
-	return s
+	return s.Current.mode()
 }
 
-// AfterStep returns the state in which the next step begins.
-func (s State) AfterStep() State {
-	s.Approach = Approach{}
-	return s
+// AddedShare returns the share of a mode that has its own, and otherwise zero.
+func (s State) AddedShare() Share {
+	if s.Current == nil {
+		return Share{}
+	}
+	return s.Current.share()
 }
 
-// AfterSecondDeployment returns the state in which the second colour is tried. Accepted hosts were those of the first.
-func (s State) AfterSecondDeployment() State {
-	s.Attempts = Attempts{}
-	s.Accepted = slices.DeleteFunc(slices.Clone(s.Accepted), func(name string) bool { return strings.HasSuffix(name, " hosts") })
-	return s
+// Experiment returns the present experiment. It is zero in other modes.
+func (s State) Experiment() InExperiment {
+	m, _ := s.Current.(InExperiment)
+	return m
 }
 
-// AfterHold returns the state after a hold of the plan. The reports must cover it, except for its last seconds.
-func (s State) AfterHold(hold time.Duration, now time.Time) State {
+// Spared returns the colour whose processes are blamed, or [sdk.Neutral].
+func (s State) Spared() sdk.Color {
+	m, _ := s.Current.(InSparing)
+	return m.Color
+}
+
+// HasWitness reports whether the old code has returned as a witness, and is still being judged or dismissed.
+func (s State) HasWitness() bool {
+	switch s.Mode() {
+	case Witnessing, Dismissing:
+		return true
+	}
+	return s.Experiment().HasWitness
+}
+
+// TakesDrainBack reports whether an experiment gives the first colour its half again, before its deployment.
+func (s State) TakesDrainBack() bool { return s.Experiment().TakesDrainBack }
+
+// TakesStepBack reports whether the added share undoes a step of the plan, to protect users.
+func (s State) TakesStepBack() bool { return s.TakesDrainBack() || s.Mode() == Sparing }
+
+// ReasonForStepBack returns why [State.TakesStepBack] is true.
+func (s State) ReasonForStepBack() string {
+	if m, isSparing := s.Current.(InSparing); isSparing {
+		return m.Reason.String()
+	}
+	return s.Experiment().Reason.String()
+}
+
+// HasBegunApproach reports whether the step has passed the gates before it, and has had an added share.
+func (s State) HasBegunApproach() bool { return s.Approach.HasBegun }
+
+// HasRestoredFirstColor reports whether the first drain was taken back, and has not begun again.
+func (s State) HasRestoredFirstColor() bool {
+	if s.RestoredAt.IsZero() {
+		return false
+	}
+	return s.Mode() == Stopping || s.TakesDrainBack()
+}
+
+// HasAcceptedDifference reports whether an operator has accepted anything else than harm.
+func (s State) HasAcceptedDifference() bool {
+	return slices.ContainsFunc(s.Accepted, func(name string) bool { return name != harmFinding })
+}
+
+// loadMargin is the factor by which a load may exceed the carried one, and still count as carried.
+const loadMargin = 1.1
+
+// IsRush reports whether a growth of the traffic is beyond what one half has carried.
+func (s State) IsRush(growth float64) bool { return growth > loadMargin*max(1, s.Carried) }
+
+// PaceAt returns the pace at a load.
+func (s State) PaceAt(p *plan.Plan, load finding.Load) Pace {
+	hasBegunLoadTest := s.Approach.HasBegun || !s.RestoredAt.IsZero()
+	return Pace{Plan: p, Traffic: load.Traffic, SkipsLoadTest: load.IsBaselineFailing && !hasBegunLoadTest}
+}
+
+// The record calls the following methods when the release changes.
+
+// EndStep prepares the next step.
+func (s *State) EndStep() { s.Approach = Approach{} }
+
+// EndHold follows a hold of the plan. The reports must cover it, except for its last seconds.
+func (s *State) EndHold(hold time.Duration, now time.Time) {
 	const uncovered = 10 * time.Second
 	if cover := now.Add(-min(hold/2, uncovered)); hold > 0 && cover.After(s.Cover) {
 		s.Cover = cover
 	}
-	return s
 }
 
-// AfterAcceptance returns the state after an operator has accepted the findings of a question.
-func (s State) AfterAcceptance() State {
+// EndSecondDeployment prepares the trial of the second colour. Accepted hosts were those of the first.
+func (s *State) EndSecondDeployment() {
+	s.Attempts = Attempts{}
+	s.Accepted = slices.DeleteFunc(slices.Clone(s.Accepted), func(name string) bool { return strings.HasSuffix(name, " hosts") })
+}
+
+// Accept records that an operator has accepted the findings of the question.
+func (s *State) Accept() {
 	s.Accepted = slices.Concat(s.Accepted, s.Asked)
 	s.Asked = nil
-	return s
 }
 
-// AfterRetry returns the state in which a failed step begins again.
-func (s State) AfterRetry() State {
-	if s.Mode() == Approaching || s.TakesDrainBack() {
-		s.Hold = Hold{}
+// takeAnswer removes a name from the accepted ones, and reports whether it was there.
+func (s *State) takeAnswer(name string) bool {
+	if !slices.Contains(s.Accepted, name) {
+		return false
+	}
+	s.Accepted = slices.DeleteFunc(slices.Clone(s.Accepted), func(other string) bool { return other == name })
+	return true
+}
+
+// Retry lets a failed step begin again. A move stays in force, except in the first drain.
+func (s *State) Retry() {
+	if !s.Mode().SuspendsStep() || s.TakesDrainBack() {
+		s.Current = nil
 	}
 	s.Approach = Approach{}
-	s.StopReason = ""
 	s.Attempts.TakenBackAt = time.Time{}
-	return s
 }
 
-// DuringAbort returns the state without an added share. The rest stays, because the abort may come too late.
-func (s State) DuringAbort() State {
-	s.Hold = Hold{}
-	s.StopReason = ""
-	return s
+// BeginAbort ends the mode. The rest stays, because the abort may come too late.
+func (s *State) BeginAbort() { s.Current = nil }
+
+// RedeploySecondColor ends the mode and the question, which were about the processes that the deployment replaces.
+func (s *State) RedeploySecondColor() {
+	s.Current = nil
+	s.Asked = nil
 }
 
-// AfterAbort returns the state without all that concerns the deployed code.
-func (s State) AfterAbort() State {
-	return State{
-		MayWitness: s.MayWitness, Incidents: s.Incidents, Skipped: s.Skipped,
-		Baseline: s.Baseline, Tally: s.Tally, Traffic: s.Traffic, RampTraffic: s.RampTraffic, Carried: s.Carried,
-	}
+// DeployWitness records that the second colour gets the old code.
+func (s *State) DeployWitness() {
+	s.Current = nil
+	s.MayWitness = false
+	s.Approach = Approach{}
+	s.Attempts = Attempts{}
 }
 
-// Summary returns the verdict with which a release ends, or "" if it has nothing to add to the last one.
-func (s State) Summary(verdict string) string {
-	tally := message.Join(s.Tally.Message(s.Baseline), s.Skipped.Message()).String()
-	if tally == "" {
-		return s.Harm
-	}
-	return strings.TrimPrefix(cmp.Or(s.Harm, verdict)+"; "+tally, "; ")
+// FirstWitness returns the mode in which a witness gets its first requests.
+func FirstWitness(p Pace) InWitness {
+	return InWitness{Move{Share: p.witnessStart(), Before: Share{}.With(p.Plan.First, 1)}}
 }

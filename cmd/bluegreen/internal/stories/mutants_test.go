@@ -30,7 +30,7 @@ type mutant struct {
 
 // withoutRow returns the mutant that reacts to nothing in a phase.
 func withoutRow(phase, story, want string) mutant {
-	empty := insertion{"control/internal/response/respond.go", "Respond", "Table[" + phase + "] = nil"}
+	empty := insertion{"control/internal/response/decide.go", "Decide", "Table[" + phase + "] = nil"}
 	return mutant{"the table lacks the row " + phase, []insertion{empty}, randomStoryWith(story), []string{"BROKEN in 1 stories: " + want}}
 }
 
@@ -44,14 +44,14 @@ var mutants = []mutant{
 	withoutRow("LastWatch", `rate=8 .* bad:order-fails@last-watch`, "users stayed on bad code"),
 	{
 		name:       "the runner keeps a bad witness",
-		insertions: []insertion{{"control/internal/response/trial.go", "contrast", "return baseline.Contrast{}"}},
+		insertions: []insertion{{"control/internal/baseline/contrast.go", "Contrast", "return strongest"}},
 		args:       randomStoryWith(`old:fails`),
 		want:       []string{"a move of the runner did harm"},
 	},
 	{
 		name: "the runner aborts every ramp",
 		insertions: []insertion{
-			{"control/internal/response/mode.go", "respond", `if r.seen.Phase == Ramp { return r.convict(textRelapse.New()) }`},
+			{"control/internal/response/decide.go", "decide", `if d.Phase == Ramp { return d.convict(textRelapse.New()) }`},
 		},
 		args: []string{"-test.run=TestRandomStories", "-n=20", "-shrink=false"},
 		want: []string{`good code was aborted: in \d+ of 20 stories; want at most`},
@@ -61,7 +61,7 @@ var mutants = []mutant{
 		insertions: []insertion{
 			{"control/gate/internal/decide/table.go", "applyTable", "return Finding{Explained: e}"},
 			{"control/internal/baseline/harm.go", "Compare", "return nil"},
-			{"control/internal/baseline/sums.go", "Excess", "return text"},
+			{"control/internal/baseline/sums.go", "Excess", "return strongest"},
 		},
 		args: []string{"-test.run=TestNamedStories/^(failing_code|late_failures_at_two_requests_a_second)$"},
 		want: []string{`got a stop by .*, want the verdict`, `got \d+ harmed requests, want at most`, "got a stop by nobody, want the baseline"},

@@ -16,6 +16,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/control/internal/baseline"
 	"github.com/bluegreen-go/bluegreen/control/internal/message"
+	"github.com/bluegreen-go/bluegreen/control/internal/monitor"
 	"github.com/bluegreen-go/bluegreen/control/internal/ramp"
 	"github.com/bluegreen-go/bluegreen/control/internal/response"
 	"github.com/bluegreen-go/bluegreen/control/plan"
@@ -31,8 +32,8 @@ type account struct {
 
 	rec    *record.Record
 	plan   *plan.Plan
-	watch  response.State // with the present traffic
-	rules  *sdk.Channel   // nil: unknown
+	watch  monitor.State // with the present traffic
+	rules  *sdk.Channel  // nil: unknown
 	counts baseline.Counts
 
 	decidingRate func() float64 // the result of decidingTraffic, which reads all reports

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/gate"
+	"github.com/bluegreen-go/bluegreen/control/internal/monitor"
 	"github.com/bluegreen-go/bluegreen/control/internal/response"
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/control/run/internal/record"
@@ -45,7 +46,7 @@ func begin(t *testing.T, lines string) *release {
 	return &release{Record: rec, t: t}
 }
 
-func (r *release) try(in record.Input, why string, edits ...func(*response.State)) error {
+func (r *release) try(in record.Input, why string, edits ...func(*monitor.State)) error {
 	watch := r.Watch()
 	watch.Traffic = 20
 	watch.RampTraffic = 20
@@ -61,7 +62,7 @@ func (r *release) try(in record.Input, why string, edits ...func(*response.State
 	return err
 }
 
-func (r *release) give(in record.Input, why string, edits ...func(*response.State)) *release {
+func (r *release) give(in record.Input, why string, edits ...func(*monitor.State)) *release {
 	r.t.Helper()
 	if err := r.try(in, why, edits...); err != nil {
 		r.t.Fatal(err)
@@ -70,7 +71,7 @@ func (r *release) give(in record.Input, why string, edits ...func(*response.Stat
 }
 
 // decide gives an input of the response.
-func (r *release) decide(in record.Input, e response.Event, edits ...func(*response.State)) *release {
+func (r *release) decide(in record.Input, e response.Event, edits ...func(*monitor.State)) *release {
 	r.event = e
 	return r.give(in, e.Sentence(), edits...)
 }
@@ -111,9 +112,9 @@ func TestPreviewHasTheAddedSteps(t *testing.T) {
 
 func TestPresentStepHasThePublishedShare(t *testing.T) {
 	small := response.Share{Blue: 1, Green: 19}
-	starting := begin(t, tutorial).goTo(5).decide(record.Shift, response.Event{Kind: response.RampStart, Color: sdk.Blue, Share: small}, func(s *response.State) {
+	starting := begin(t, tutorial).goTo(5).decide(record.Shift, response.Event{Kind: response.RampStart, Color: sdk.Blue, Share: small}, func(s *monitor.State) {
 		s.Approach.HasBegun = true
-		s.Hold = response.Hold{Purpose: response.Approaching, Share: small}
+		s.Current = response.InApproach{Share: small}
 	})
 	for _, tt := range []struct {
 		release *release
@@ -145,7 +146,7 @@ func TestAbortKeepsTheShareAtWhichItBegan(t *testing.T) {
 }
 
 func TestNothingIsHealthyWhileUsersSuffer(t *testing.T) {
-	r := begin(t, tutorial).goTo(12).give(record.Done, "", func(s *response.State) { s.Harm = "worse than before the release" })
+	r := begin(t, tutorial).goTo(12).give(record.Done, "", func(s *monitor.State) { s.Harm = "worse than before the release" })
 	health := &gate.Health{State: gate.Healthy, Services: map[string]gate.State{"order": gate.Healthy}, Operations: []gate.Operation{{State: gate.Healthy}}}
 	line := Of(r.Record, timeline.Input{Health: health})
 	if shown := fmt.Sprintf("%s %+v", line.Verdict, *line.Health); line.Users.State != timeline.Worse || strings.Contains(shown, "healthy") {
@@ -155,18 +156,18 @@ func TestNothingIsHealthyWhileUsersSuffer(t *testing.T) {
 
 func TestEmergencyPagesAdviseTheNextAction(t *testing.T) {
 	at := func(number int) *release { return begin(t, tutorial).goTo(number) }
-	stop := func(s *response.State) { s.StopReason = "harm" }
+	stop := func(s *monitor.State) { s.Current = response.InStop{Reason: "harm"} }
 	for sign, r := range map[string]*release{
 		"`aborted`":            at(5).give(record.GateBad, "").give(record.Done, ""),
 		"the abort is blocked": at(5).give(record.GateBad, "").give(record.Fail, ""),
 		"has failed to":        at(3).give(record.Fail, ""),
 		"green fails above":    at(2).give(record.GateBad, "", stop),
-		"`different`":          at(5).give(record.Ask, "", func(s *response.State) { s.Asked = []string{"order 404"} }),
+		"`different`":          at(5).give(record.Ask, "", func(s *monitor.State) { s.Asked = []string{"order 404"} }),
 		"no process runs":      at(5),
 		"check the processes":  at(13).decide(record.Ask, response.Event{Kind: response.Asked, Cause: response.Processes}),
 		"a rollback may add to the harm": at(13).give(record.Witness, "").give(record.Done, "").give(record.Fail, "").goTo(13).
 			decide(record.Ask, response.Event{Kind: response.Asked, Cause: response.Unknown}),
-		"worse than before": at(13).give(record.GateBad, "", stop, func(s *response.State) { s.Harm = "worse" }),
+		"worse than before": at(13).give(record.GateBad, "", stop, func(s *monitor.State) { s.Harm = "worse" }),
 		"the cause is outside": at(5).
 			decide(record.Ask, response.Event{Kind: response.Asked, Cause: response.Outside}),
 	} {

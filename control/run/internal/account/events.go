@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/internal/message"
+	"github.com/bluegreen-go/bluegreen/control/internal/monitor"
 	"github.com/bluegreen-go/bluegreen/control/internal/ramp"
 	"github.com/bluegreen-go/bluegreen/control/internal/response"
 	"github.com/bluegreen-go/bluegreen/control/plan"
@@ -31,7 +32,7 @@ func Events(rec *record.Record, after int64) (all []timeline.Event) {
 // history returns all events, with the harm that people were told of.
 func history(rec *record.Record) []timeline.Event {
 	all := Events(rec, 0)
-	for _, incident := range rec.Watch().Incidents {
+	for _, incident := range rec.Watch().Told.Incidents {
 		e := newEvent(incident.At, timeline.Gate, eventHarm.New(incident.Harm))
 		e.Users = timeline.Worse
 		next := len(all)
@@ -209,7 +210,7 @@ type Narrator struct {
 }
 
 // Observe returns the events of one snapshot. watch has its measurements, and harm is the text that the response tells.
-func (n *Narrator) Observe(rec *record.Record, watch response.State, moment response.Moment, harm string, now time.Time) (all []timeline.Event) {
+func (n *Narrator) Observe(rec *record.Record, watch monitor.State, moment response.Moment, harm string, now time.Time) (all []timeline.Event) {
 	phase := rec.WatchPhase()
 	if phase == response.Unwatched {
 		*n = Narrator{starts: n.starts}
@@ -232,7 +233,7 @@ func (n *Narrator) Observe(rec *record.Record, watch response.State, moment resp
 	if harm != "" {
 		tell(timeline.Worse, eventHarm.New(harm))
 	}
-	isHarmed := watch.Harm != "" || n.isHarmed && !watch.Episode.Since.IsZero()
+	isHarmed := watch.Harm != "" || n.isHarmed && watch.Episode.Exists()
 	if n.isHarmed && !isHarmed {
 		tell(timeline.AsBefore, eventRecovered.New())
 	}

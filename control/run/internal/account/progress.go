@@ -136,14 +136,14 @@ func (a *account) presentSteps(v visit) []timeline.Step {
 		return a.abortedSteps(v)
 	case mode.HasOwnShare():
 		if len(g.shares) == 0 { // the share of a witness has no entry in the log
-			title := shiftTitle(response.Event{Color: a.plan.First.Other(), Share: a.watch.Hold.Share})
+			title := shiftTitle(response.Event{Color: a.plan.First.Other(), Share: a.watch.AddedShare()})
 			g.shares = append(g.shares, watchStep(own, title, 0))
 		}
 		present = len(g.before) + len(g.shares) - 1
 		if mode == response.Approaching {
 			last := &g.shares[len(g.shares)-1]
 			took := last.Took
-			*last = a.approachSteps(own, step, []response.Share{a.watch.Hold.Share})[0]
+			*last = a.approachSteps(own, step, []response.Share{a.watch.AddedShare()})[0]
 			last.Took = took
 		}
 		if !a.watch.TakesDrainBack() { // otherwise the load test begins again

@@ -50,7 +50,7 @@ func (a *account) until(present timeline.Step, users timeline.Users) (message.Me
 // isInForce reports whether the rules have the share of an added step.
 func (a *account) isInForce(added timeline.Step) bool {
 	if a.watch.Mode() == response.Approaching {
-		return a.rules == nil || a.rules.Share == a.watch.Hold.Share
+		return a.rules == nil || a.rules.Share == a.watch.AddedShare()
 	}
 	step := a.rec.Step()
 	isLogged := added.Hold == 0
@@ -78,7 +78,7 @@ func (a *account) untilExperimentEnds() message.Message {
 	case response.Sparing:
 		return untilRecovered.New()
 	}
-	switch a.watch.Hold.Suspect {
+	switch a.watch.Experiment().Suspect {
 	case response.Rush:
 		return untilRushEnds.New()
 	case response.Load, response.Outside:

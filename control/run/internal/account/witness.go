@@ -26,7 +26,7 @@ func (a *account) numberedSteps() (all []timeline.Step, count int) {
 	ownSteps := 0 // of the witness, which have the numbers of a rollback
 	if state.Witness {
 		ownSteps = len(a.rec.Machine().Steps(state)) - state.At
-	} else if a.watch.Hold.IsWitness {
+	} else if a.watch.HasWitness() {
 		ownSteps = 1
 	}
 	for i := range min(ownSteps, len(rest)) {

@@ -14,7 +14,7 @@ import (
 
 // FailedMove tells people that the share of the response could not be published. It may be called concurrently.
 func (n *Notifier) FailedMove(rec *record.Record, cause error) {
-	share, _ := rec.Watch().AddedShare()
+	share := rec.Watch().AddedShare()
 	what := fmt.Sprintf("the runner could not move the traffic to blue=%d green=%d", share.Blue, share.Green)
 	if n.isDue(what) {
 		n.notifyProblem(rec, what+": "+outbound.RedactURLs(cause.Error()), "remove the cause now, because the gate cannot protect users")

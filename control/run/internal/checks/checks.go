@@ -12,6 +12,8 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/control/gate"
 	"github.com/bluegreen-go/bluegreen/control/internal/baseline"
+	"github.com/bluegreen-go/bluegreen/control/internal/measure"
+	"github.com/bluegreen-go/bluegreen/control/internal/monitor"
 	"github.com/bluegreen-go/bluegreen/control/internal/response"
 	"github.com/bluegreen-go/bluegreen/control/run/internal/clock"
 	"github.com/bluegreen-go/bluegreen/control/run/internal/gates"
@@ -69,15 +71,15 @@ type Fleet struct {
 	// Faults lists services that are down and processes with a wrong version, in a tick that has updated the roster.
 	Faults []store.Blocker
 	// Verdict is nil while the colours are not compared.
-	Verdict *response.Verdict
+	Verdict *measure.Verdict
 }
 
 // Memory is what the checks keep between two snapshots.
 type Memory struct {
 	// Response is the state of the record, with newer measurements. The next change stores it.
-	Response response.State
-	// HasHoldFailed means that the runner could not publish the share that the response has added.
-	HasHoldFailed bool
+	Response monitor.State
+	// HasPublishFailed means that the runner could not publish the share that the response has added.
+	HasPublishFailed bool
 
 	began time.Time // of the release
 }
@@ -132,11 +134,12 @@ func health(s *Snapshot, m *Memory) Result {
 		return Result{}
 	}
 	cause, _ := rec.ReasonAgainstRollback()
-	o := response.Observation{
+	o := measure.Observation{Reports: f.Reports, Verdict: f.Verdict}
+	o.Situation = response.Situation{
 		Plan: rec.ParsedPlan(), Step: rec.Step(), Phase: response.Unwatched, Moment: s.Moment, Since: rec.Since, Patience: g.Patience,
-		IsOverridden: rec.IsOverridden(g.Name) && f.Verdict == nil, HasHoldFailed: m.HasHoldFailed, Verdict: f.Verdict,
+		IsOverridden: rec.IsOverridden(g.Name) && f.Verdict == nil, HasPublishFailed: m.HasPublishFailed,
 		Share: f.Rules.Share, PublishedAt: f.PublishedAt, IsByHand: f.Rules.Release.ByHand,
-		CanRestore: rec.CanRestore(), IsDeploying: rec.IsDeploying(s.Now), HasOldCodeFailed: cause == response.OldCode, Reports: f.Reports,
+		CanRestore: rec.CanRestore(), IsDeploying: rec.IsDeploying(s.Now), HasOldCodeFailed: cause == response.OldCode,
 	}
 	if f.Rules.IsActive() {
 		o.Phase = rec.WatchPhase()
@@ -145,7 +148,7 @@ func health(s *Snapshot, m *Memory) Result {
 		o.AwaitsReports = f.AwaitsReports
 	}
 	var a response.Action
-	m.Response, a = response.Respond(m.Response, o, s.Now)
+	m.Response, a = monitor.Respond(m.Response, o, s.Now)
 	result := Result{Input: inputs[a.Kind], Why: a.Event.Sentence(), Event: a.Event}
 	switch a.Kind {
 	case response.Stay:

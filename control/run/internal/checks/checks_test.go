@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/measure"
 	"github.com/bluegreen-go/bluegreen/control/internal/response"
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/control/run/internal/clock"
@@ -31,7 +32,7 @@ func inRamp(t *testing.T, status record.Status) *record.Record {
 }
 
 func TestFirstAcceptedInputDecides(t *testing.T) {
-	worse := &response.Verdict{Failure: "worse"}
+	worse := &measure.Verdict{Failure: "worse"}
 	down := func(c sdk.Color) []store.Blocker {
 		return []store.Blocker{{Kind: store.Down, Service: "order", Color: c}}
 	}
@@ -42,12 +43,12 @@ func TestFirstAcceptedInputDecides(t *testing.T) {
 		fleet     Fleet
 		want      record.Input
 	}{
-		"all is well":                     {record.Holding, false, Fleet{Verdict: &response.Verdict{}}, ""},
+		"all is well":                     {record.Holding, false, Fleet{Verdict: &measure.Verdict{}}, ""},
 		"an operator was faster":          {record.Holding, true, Fleet{Verdict: worse}, record.Reload},
 		"a verdict comes before a fault":  {record.Holding, false, Fleet{Verdict: worse, Faults: down(sdk.Green)}, record.GateBad},
 		"a verdict in a pause":            {record.Paused, false, Fleet{Verdict: worse}, record.GateBad},
 		"a verdict after the abort":       {record.Aborted, false, Fleet{Verdict: worse}, ""},
-		"a difference":                    {record.Holding, false, Fleet{Verdict: &response.Verdict{IsDifferent: true, Names: []string{"order 404"}}}, record.Ask},
+		"a difference":                    {record.Holding, false, Fleet{Verdict: &measure.Verdict{IsDifferent: true, Names: []string{"order 404"}}}, record.Ask},
 		"the old code is down":            {record.Holding, false, Fleet{Faults: down(sdk.Green)}, record.Fail},
 		"the gate judges dead new code":   {record.Holding, false, Fleet{Faults: down(sdk.Blue)}, ""},
 		"reports are briefly unreadable":  {record.Running, false, Fleet{Reading: unreadable, UnreadableFor: time.Minute}, ""},
@@ -69,8 +70,8 @@ func TestMeasurementsStayWithinOneRelease(t *testing.T) {
 	rec := inRamp(t, record.Running)
 	m := Memory{}.For(rec)
 	m.Response.Traffic = 40
-	m.HasHoldFailed = true
-	if got := m.For(rec); got.Response.Traffic != 40 || got.HasHoldFailed {
+	m.HasPublishFailed = true
+	if got := m.For(rec); got.Response.Traffic != 40 || got.HasPublishFailed {
 		t.Errorf("next state: got %+v, want the traffic alone", got)
 	}
 	rec.Began = time.Unix(1e9, 0)

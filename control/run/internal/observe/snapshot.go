@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/gate"
+	"github.com/bluegreen-go/bluegreen/control/internal/measure"
+	"github.com/bluegreen-go/bluegreen/control/internal/monitor"
 	"github.com/bluegreen-go/bluegreen/control/internal/response"
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/control/run/internal/checks"
@@ -73,7 +75,7 @@ func (o *Observer) BeginTask(moment response.Moment, tracksProcesses bool) {
 
 // Next blocks until the next snapshot is due and read. It returns nil when ctx ends. It polls the record all the
 // time, because an abort must not wait for slow reports.
-func (o *Observer) Next(ctx context.Context, state response.State) *checks.Snapshot {
+func (o *Observer) Next(ctx context.Context, state monitor.State) *checks.Snapshot {
 	ctx, cancel := context.WithCancel(ctx)
 	s := &checks.Snapshot{Record: o.record, Moment: o.moment}
 	isRead := make(chan struct{})
@@ -106,7 +108,7 @@ func (o *Observer) Next(ctx context.Context, state response.State) *checks.Snaps
 var noRetries = store.WithRetryTimeout(0)
 
 // read waits until a part of the snapshot is due, and reads each part that is.
-func (o *Observer) read(ctx context.Context, s *checks.Snapshot, state response.State) {
+func (o *Observer) read(ctx context.Context, s *checks.Snapshot, state monitor.State) {
 	rec := o.record
 	fleetDue := o.fleetReadAt.Add(o.interval(state))
 	originalsDue := o.originalsReadAt.Add(originalsInterval)
@@ -139,7 +141,7 @@ func (o *Observer) isRosterDue() bool {
 }
 
 // interval returns the time between two reads of the reports.
-func (o *Observer) interval(state response.State) time.Duration {
+func (o *Observer) interval(state monitor.State) time.Duration {
 	interval := countingInterval
 	if o.tracksProcesses {
 		interval = rosterInterval
@@ -166,7 +168,7 @@ func (o *Observer) readOriginals(ctx context.Context) map[appconfig.Name]string 
 }
 
 // readFleet reads the rules and the reports once, and lets the gates judge them. It blocks during an outage.
-func (o *Observer) readFleet(ctx context.Context, s *checks.Snapshot, state response.State) {
+func (o *Observer) readFleet(ctx context.Context, s *checks.Snapshot, state monitor.State) {
 	f := &checks.Fleet{}
 	s.Fleet = f
 	f.Rules, f.Unreadable = o.client.Rules(ctx, o.record.Channel)
@@ -191,7 +193,7 @@ func (o *Observer) readFleet(ctx context.Context, s *checks.Snapshot, state resp
 }
 
 // readReports updates the roster too, if the checks need the view of the fleet.
-func (o *Observer) readReports(ctx context.Context, f *checks.Fleet, state response.State) {
+func (o *Observer) readReports(ctx context.Context, f *checks.Fleet, state monitor.State) {
 	rec := o.record
 	ctx, cancel := context.WithTimeout(ctx, clock.OrDefault(cmp.Or(rec.HealthGate(), &plan.Gate{}).Timeout, plan.DefaultGateTimeout))
 	defer cancel()
@@ -226,12 +228,12 @@ type comparingGate struct {
 }
 
 // compareColors checks the gates that are due, and sets the sum of their answers.
-func (o *Observer) compareColors(ctx context.Context, f *checks.Fleet, state response.State) {
+func (o *Observer) compareColors(ctx context.Context, f *checks.Fleet, state monitor.State) {
 	if len(o.comparing) == 0 {
 		return
 	}
 	reading := f.Reading
-	v := &response.Verdict{ReportedUntil: time.Now(), IsStepCleared: true}
+	v := &measure.Verdict{ReportedUntil: time.Now(), IsStepCleared: true}
 	f.Verdict = v
 	for _, g := range o.comparing {
 		if o.checkIfDue(ctx, g, reading, state) != nil {
@@ -258,7 +260,7 @@ func (o *Observer) compareColors(ctx context.Context, f *checks.Fleet, state res
 	o.hasEvidence.Store(!v.IsPending)
 }
 
-func addHealth(v *response.Verdict, h *gate.Health) {
+func addHealth(v *measure.Verdict, h *gate.Health) {
 	v.IsDifferent = v.IsDifferent || h.State == gate.Different
 	v.FailsPlainly = v.FailsPlainly || h.FailsPlainly
 	v.IsStepCleared = v.IsStepCleared && h.IsStepCleared
@@ -276,7 +278,7 @@ func addHealth(v *response.Verdict, h *gate.Health) {
 
 // checkIfDue checks a gate. It reports only a new verdict, state or suspicion: the figures in the text change with
 // every check.
-func (o *Observer) checkIfDue(ctx context.Context, g *comparingGate, r gates.Reading, state response.State) error {
+func (o *Observer) checkIfDue(ctx context.Context, g *comparingGate, r gates.Reading, state monitor.State) error {
 	if time.Now().Before(g.nextCheck) {
 		return nil
 	}
@@ -312,7 +314,7 @@ func isSameVerdict(a, b gate.Answer) bool {
 }
 
 // need returns the evidence that the gates need to pass.
-func (o *Observer) need(state response.State) gate.Need {
+func (o *Observer) need(state monitor.State) gate.Need {
 	step := o.record.Step()
 	// Untried work has had its time when the added hold before the last drain is over.
 	hasHeldFullLoad := o.moment == response.Before && time.Since(o.publishedAt) >= state.Pace(o.record.ParsedPlan()).Before(step)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/gate"
+	"github.com/bluegreen-go/bluegreen/control/internal/monitor"
 	"github.com/bluegreen-go/bluegreen/control/internal/response"
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/control/run/internal/gates"
@@ -59,7 +60,7 @@ func TestSnapshotsFollowTheAnswersOfTheGate(t *testing.T) {
 			{gate.Fails, true, false, true},
 		} {
 			answer = want.answer
-			f := o.Next(t.Context(), response.State{}).Fleet
+			f := o.Next(t.Context(), monitor.State{}).Fleet
 			if isHeld := o.HoldEnd().After(time.Now()); (f.Verdict.Failure != "") != want.hasFailed || (f.Unreadable != nil) != want.isUnreadable || isHeld != want.isHeld {
 				t.Errorf("answer %d: got %+v, %v, held: %v; want %+v", i, f.Verdict, f.Unreadable, isHeld, want)
 			}
@@ -75,7 +76,7 @@ func TestChangedReleaseDoesNotWaitForASlowGate(t *testing.T) {
 		})
 		backend.Put(storage.Prefix+"shop", "changed")
 		began := time.Now()
-		if s := o.Next(t.Context(), response.State{}); !s.IsChanged || time.Since(began) > time.Second {
+		if s := o.Next(t.Context(), monitor.State{}); !s.IsChanged || time.Since(began) > time.Second {
 			t.Errorf("got %+v after %v, want the change after one poll", s, time.Since(began))
 		}
 	})

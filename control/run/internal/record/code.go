@@ -171,7 +171,7 @@ func (r *Record) Course() store.Course {
 	}
 	c.IsUnchanged = now.IsLeftToItsTeam
 	c.Offered = r.train.Offered
-	if r.watch.Hold.IsWitness && !r.plan.Messages.Ramp { // without messages, a witness shows nothing about a consumer
+	if r.watch.HasWitness() && !r.plan.Messages.Ramp { // without messages, a witness shows nothing about a consumer
 		c.Ramps = func(kind, service, name string) bool {
 			return kind == sdk.KindMQ || now.plan.Ramps(kind, service, name)
 		}

@@ -23,6 +23,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/gate"
+	"github.com/bluegreen-go/bluegreen/control/internal/monitor"
 	"github.com/bluegreen-go/bluegreen/control/internal/response"
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/internal/secret"
@@ -67,7 +68,7 @@ type Record struct {
 	// BeginsWith replaces the first colour of the plan if the other one was down; otherwise it is neutral.
 	BeginsWith sdk.Color `yaml:"beginsWith,omitempty" json:"beginsWith,omitzero"`
 
-	watch      response.State
+	watch      monitor.State
 	train      train
 	storedText string
 	plan       *plan.Plan
@@ -107,7 +108,7 @@ type Change struct {
 	// Event has the kind, the cause, the colour and the share of the change. Programs read it in place of Why.
 	Event response.Event `yaml:"event,flow,omitempty" json:"event,omitzero"`
 
-	watch *response.State // replaces that of the record; nil in the log
+	watch *monitor.State // replaces that of the record; nil in the log
 }
 
 // String returns the change as one line of text.
@@ -162,7 +163,7 @@ func Begun(p *plan.Plan, text, stage string) *Record {
 	r.setPlan(p)
 	r.State = r.machine.Begin()
 	r.Code = r.machine.Code(r.State)
-	r.watch = response.Begin(p)
+	r.watch = monitor.Begin(p)
 	return r
 }
 

@@ -10,7 +10,7 @@ import (
 	"gopkg.in/yaml.v3"
 
 	"github.com/bluegreen-go/bluegreen/control/internal/documents"
-	"github.com/bluegreen-go/bluegreen/control/internal/response"
+	"github.com/bluegreen-go/bluegreen/control/internal/monitor"
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/internal/input/value"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -35,7 +35,7 @@ type storedWatch struct {
 	WatchesAllSteps bool `yaml:"allSteps"`
 	FindsCause      bool `yaml:"findsCause"`
 
-	response.State `yaml:",inline"`
+	monitor.Stored `yaml:",inline"`
 }
 
 // renderWhole returns the text of the document, with all that the record has.
@@ -63,7 +63,7 @@ func (r *Record) renderWhole() (string, error) {
 
 // toStored returns the document with the text of a plan that version 0.6.0 can read.
 func (r *Record) toStored(planText string) *storedRecord {
-	s := &storedRecord{Record: *r, Watch: &storedWatch{true, true, r.watch}, Train: r.train}
+	s := &storedRecord{Record: *r, Watch: &storedWatch{true, true, r.watch.Stored()}, Train: r.train}
 	s.Plan = planText
 	if text, isShorter := withoutFields(s.Plan, fieldsAfter040); isShorter {
 		s.LatestPlan = s.Plan
@@ -93,7 +93,6 @@ func Parse(channel, text string) (*Record, error) {
 	r := &stored.Record
 	r.Plan = cmp.Or(stored.LatestPlan, stored.CompletePlan, stored.WrittenPlan, r.Plan)
 	r.storedText = text
-	r.watch = cmp.Or(stored.Watch, &storedWatch{State: r.questionsInLog()}).State
 	r.train = stored.Train
 	p, err := plan.ParseStage(r.Plan, r.Stage)
 	if err == nil {
@@ -103,6 +102,10 @@ func Parse(channel, text string) (*Record, error) {
 		return nil, fmt.Errorf("release of %s: its plan: %w", channel, err)
 	}
 	r.setPlan(p)
+	r.watch = r.questionsInLog()
+	if stored.Watch != nil {
+		r.watch = stored.Watch.State(r.First())
+	}
 	r.hideStoredSecrets()
 	r.restoreEvents()
 	n := len(r.Machine().Steps(r.State))
@@ -187,11 +190,9 @@ func (r *Record) Render() (string, error) {
 		case r.Facts.Before != nil && !r.ListsVersions(): // a plan with versions needs them to know what it changes
 			r.Facts.Before = nil
 		case r.watch.Baseline != nil || r.watch.Excused != nil:
-			r.watch.Baseline = nil
-			r.watch.Excused = nil
-			r.watch.Completion = response.Completion{}
-		case r.watch.Incidents != nil:
-			r.watch.Incidents = nil
+			r.watch.DropSamples()
+		case r.watch.Told.Incidents != nil:
+			r.watch.Told.Incidents = nil
 		default:
 			return text, err
 		}

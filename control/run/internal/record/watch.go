@@ -7,13 +7,14 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/control/gate"
 	"github.com/bluegreen-go/bluegreen/control/internal/baseline"
+	"github.com/bluegreen-go/bluegreen/control/internal/monitor"
 	"github.com/bluegreen-go/bluegreen/control/internal/response"
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 // Watch returns the stored state of the response.
-func (r *Record) Watch() response.State { return r.watch }
+func (r *Record) Watch() monitor.State { return r.watch }
 
 // HealthGate returns the plan's first gate with [plan.Health], or nil. It watches the steps outside [plan.Step.During].
 func (r *Record) HealthGate() *plan.Gate {
@@ -38,7 +39,7 @@ func (r *Record) Moment() response.Moment {
 	return response.Working
 }
 
-// WatchPhase returns the column of [response.Table] that applies now.
+// WatchPhase returns the row of [response.Table] that applies now.
 func (r *Record) WatchPhase() response.Phase {
 	step := r.Step()
 	switch phase := response.PhaseOf(step); {
@@ -134,31 +135,30 @@ func (r *Record) crossingServices() func(service string) bool {
 func (r *Record) updateWatch(before *Record, in Input, now time.Time) {
 	switch {
 	case r.State.Status == Aborting: // the abort may still turn out to be too late
-		r.watch = r.watch.DuringAbort()
+		r.watch.BeginAbort()
 	case r.State.isGoingBack():
-		r.watch = r.watch.AfterAbort()
+		r.watch.EndAbort()
 	case in == Witness:
-		r.watch = r.watch.DuringWitness()
+		r.watch.DeployWitness()
 	case in == Done && before.State.route() == witnessing && r.State.route() != witnessing:
-		r.watch = r.watch.AfterWitness(r.plan, now)
+		r.watch.OpenWitness(r.plan, now)
 	case in == Continue && before.State.IsAsking:
-		r.watch = r.watch.AfterAcceptance()
+		r.watch.Accept()
 	case in == Retry:
-		r.watch = r.watch.AfterRetry()
+		r.watch.Retry()
 	case in == Done && before.Step().Phase == plan.Redeploying:
-		r.watch = r.watch.AfterSecondDeployment()
+		r.watch.EndSecondDeployment()
 	case in == Elapsed:
-		r.watch = r.watch.AfterHold(before.Step().Hold, now)
+		r.watch.EndHold(before.Step().Hold, now)
 	}
 	if r.State.At != before.State.At {
-		r.watch = r.watch.AfterStep()
+		r.watch.EndStep()
 	}
 	if in == Shift && before.watch.Mode() == response.FallingBack && r.State.Status == Holding {
 		r.Since = now // the hold of the step begins again
 	}
 	if in == Dismiss || before.redeploysSparedColor(in) {
-		r.watch.Hold = response.Hold{}
-		r.watch.Asked = nil
+		r.watch.RedeploySecondColor()
 		r.Reject(r.First().Other())
 	}
 }
@@ -169,7 +169,7 @@ func (r *Record) testsLoad() bool {
 }
 
 // SparedColor returns the colour whose processes have lost their traffic, or [sdk.Neutral].
-func (r *Record) SparedColor() sdk.Color { return r.watch.Spared(r.First()) }
+func (r *Record) SparedColor() sdk.Color { return r.watch.Spared() }
 
 // redeploysSparedColor reports whether an input answers a stop for the processes of the second colour with a deployment.
 func (r *Record) redeploysSparedColor(in Input) bool {
@@ -184,25 +184,25 @@ func (r *Record) hasFailedLoadTest() bool {
 
 // questionsInLog returns the findings of the open question, and those that operators have accepted for the code
 // that is deployed now. Version 0.3.0 keeps them only there.
-func (r *Record) questionsInLog() (s response.State) {
+func (r *Record) questionsInLog() (s monitor.State) {
 	for _, c := range r.Log {
 		switch {
 		case c.Status == Aborted:
-			s = s.AfterAbort()
+			s.EndAbort()
 		case c.Input == Ask:
 			s.Asked = strings.Split(c.Asked, "\n")
 		case c.Input == Continue:
-			s = s.AfterAcceptance()
+			s.Accept()
 		}
 	}
 	return s
 }
 
 // AddVerdict returns a change with the state of the response and the last answer of the gate health.
-func (r *Record) AddVerdict(c Change, watch response.State, verdict gate.Answer) Change {
+func (r *Record) AddVerdict(c Change, watch monitor.State, verdict gate.Answer) Change {
 	c.watch = &watch
-	misleads := (watch.Harm != "" || !watch.Episode.Since.IsZero()) && HealthState(verdict) == gate.Healthy // two colours that fail alike pass their comparison
-	if r.Step().Phase != plan.Balancing && !misleads {                                                      // a verdict on the second colour is about its hosts
+	misleads := (watch.Harm != "" || watch.Episode.Exists()) && HealthState(verdict) == gate.Healthy // two colours that fail alike pass their comparison
+	if r.Step().Phase != plan.Balancing && !misleads {                                               // a verdict on the second colour is about its hosts
 		c.Health = verdict.Text
 		c.HealthState = HealthState(verdict)
 	}
@@ -259,7 +259,7 @@ const LastChance = "last chance to abort: the old code will be replaced without 
 // IsLastChanceToAbort reports whether the release can still be aborted, and no later step waits for an
 // operator before the old code is replaced.
 func (r *Record) IsLastChanceToAbort() bool {
-	if r.State.route().returnsFirst() || r.State.Over() || r.State.isInAbort() || r.State.Status == Failed || r.watch.Hold.IsWitness {
+	if r.State.route().returnsFirst() || r.State.Over() || r.State.isInAbort() || r.State.Status == Failed || r.watch.HasWitness() {
 		return false
 	}
 	steps := r.Machine().Steps(r.State)[r.State.At:]

@@ -141,5 +141,5 @@ func (r *Record) StartTimeout() time.Duration {
 
 // isUnderWitness reports whether a witness is being deployed or replaced, or is compared with the code of a colour.
 func (r *Record) isUnderWitness(color sdk.Color) bool {
-	return color == r.First() && (r.State.route() == witnessing || r.watch.Hold.IsWitness || r.ReplacesWitness() && r.HasRejectedSecondColor())
+	return color == r.First() && (r.State.route() == witnessing || r.watch.HasWitness() || r.ReplacesWitness() && r.HasRejectedSecondColor())
 }

@@ -63,9 +63,9 @@ func setShare(ctx context.Context, s *store.Store, ch *sdk.Channel, share sdk.Pe
 func (e *Executor) publishAddedShare(ctx context.Context, rec *record.Record) error {
 	s := e.Fenced(rec)
 	mode := rec.Watch().Mode()
-	share, reason := rec.Watch().AddedShare()
+	share := rec.Watch().AddedShare()
 	if rec.Watch().TakesStepBack() {
-		ctx = e.Notifier.Delays(ctx, rec, reason)
+		ctx = e.Notifier.Delays(ctx, rec, rec.Watch().ReasonForStepBack())
 	}
 	ch, err := e.loadUnchangedChannel(ctx, rec)
 	switch {

@@ -167,7 +167,7 @@ func (e *Executor) lacksAddedShare(ctx context.Context, rec *record.Record) bool
 	if err != nil {
 		return true
 	}
-	share, _ := rec.Watch().AddedShare()
+	share := rec.Watch().AddedShare()
 	return !ch.Release.ByHand && ramp.PartOf(ch.Share, sdk.Blue) != ramp.PartOf(share, sdk.Blue)
 }
 

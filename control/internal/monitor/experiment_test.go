@@ -1,10 +1,12 @@
-package response
+package monitor
 
 import (
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/measure"
+	"github.com/bluegreen-go/bluegreen/control/internal/response"
 	"github.com/bluegreen-go/bluegreen/control/internal/retest"
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -13,11 +15,11 @@ import (
 // script feeds the response one verdict every 5 s, and publishes its shares.
 type script struct {
 	state State
-	seen  Observation
+	seen  measure.Observation
 	now   time.Time
 }
 
-func newScript(t *testing.T, phase Phase, share Share) *script {
+func newScript(t *testing.T, phase response.Phase, share response.Share) *script {
 	t.Helper()
 	p, err := plan.Parse("apiVersion: bluegreen/v1\nchannel: c\nrelease: r\nfirst: blue\ndeploy: {command: x}\nramp: {steps: [10, 50], hold: 20s}")
 	if err != nil {
@@ -25,42 +27,42 @@ func newScript(t *testing.T, phase Phase, share Share) *script {
 	}
 	s := &script{state: Begin(p), now: time.Unix(1_800_000_000, 0)}
 	s.state.Traffic = 40
-	s.seen = Observation{Plan: p, Phase: phase, Share: share, PublishedAt: s.now, Since: s.now}
+	s.seen = measure.Observation{Situation: response.Situation{Plan: p, Phase: phase, Share: share, PublishedAt: s.now, Since: s.now}}
 	return s
 }
 
 // next returns the next action that is not [Stay], and the time until it. It gives up after ten minutes.
-func (s *script) next(v Verdict) (a Action, took time.Duration) {
-	for a.Kind == Stay && took < 10*time.Minute {
+func (s *script) next(v measure.Verdict) (a response.Action, took time.Duration) {
+	for a.Kind == response.Stay && took < 10*time.Minute {
 		took += 5 * time.Second
 		s.now = s.now.Add(5 * time.Second)
 		v.ReportedUntil = s.now
 		s.seen.Verdict = &v
 		s.state, a = Respond(s.state, s.seen, s.now)
 	}
-	if a.Kind == Store && s.state.Mode().HasOwnShare() {
-		s.seen.Share = s.state.Hold.Share
+	if a.Kind == response.Store && s.state.Mode().HasOwnShare() {
+		s.seen.Share = s.state.AddedShare()
 		s.seen.PublishedAt = s.now
 	}
 	return a, took
 }
 
-var suspicion = Verdict{Names: []string{"order failures"}}
+var suspicion = measure.Verdict{Names: []string{"order failures"}}
 
 func TestSuspicionAtFullLoadSoonGetsEqualLoad(t *testing.T) {
 	plain := suspicion
 	plain.RetestPercent = retest.ForFailures
-	for name, verdicts := range map[string][]Verdict{"too weak for a retest": {suspicion}, "unproven in the retest": {plain, suspicion}} {
-		s := newScript(t, FullLoad, Share{Blue: 1})
+	for name, verdicts := range map[string][]measure.Verdict{"too weak for a retest": {suspicion}, "unproven in the retest": {plain, suspicion}} {
+		s := newScript(t, response.FullLoad, response.Share{Blue: 1})
 		var total time.Duration
 		for _, v := range verdicts {
 			_, took := s.next(v)
 			total += took
 		}
-		if !isEqual(s.seen.Share) || total > time.Minute {
+		if s.seen.Share.Blue != s.seen.Share.Green || total > time.Minute {
 			t.Errorf("%s: got the share %v after %v, want equal load within a minute", name, s.seen.Share, total)
 		}
-		if a, _ := s.next(suspicion); a.Kind != Question {
+		if a, _ := s.next(suspicion); a.Kind != response.Question {
 			t.Errorf("%s: got %v, want a question at equal load", name, a)
 		}
 	}
@@ -69,12 +71,12 @@ func TestSuspicionAtFullLoadSoonGetsEqualLoad(t *testing.T) {
 func TestFailuresThatReturnWithAShareGetNoSecondFallback(t *testing.T) {
 	failing := suspicion
 	failing.FailsPlainly = true
-	s := newScript(t, Ramp, sdk.Both(1))
-	s.seen.Moment = Holding
+	s := newScript(t, response.Ramp, sdk.Both(1))
+	s.seen.Moment = response.Holding
 	for i, step := range []struct {
-		verdict Verdict
-		want    Mode
-	}{{failing, FallingBack}, {Verdict{}, Resuming}, {Verdict{}, Following}, {failing, Following}} {
+		verdict measure.Verdict
+		want    response.Mode
+	}{{failing, response.FallingBack}, {measure.Verdict{}, response.Resuming}, {measure.Verdict{}, response.Following}, {failing, response.Following}} {
 		if s.next(step.verdict); s.state.Mode() != step.want {
 			t.Fatalf("verdict %d: got the mode %q, want %q", i, s.state.Mode(), step.want)
 		}
@@ -82,20 +84,20 @@ func TestFailuresThatReturnWithAShareGetNoSecondFallback(t *testing.T) {
 }
 
 func TestMoveThatFailedIsNoResult(t *testing.T) {
-	fail := func(_ *State, o *Observation) {
-		o.HasHoldFailed = true
+	fail := func(_ *State, o *measure.Observation) {
+		o.HasPublishFailed = true
 		o.Share = shareOfBlue(100)
 	}
 	for name, tt := range map[string]struct {
 		scene scene
-		want  ActionKind
+		want  response.ActionKind
 	}{
-		"harm lasts":        {scene{phase: FullLoad, blue: 85, fails: failing(1, 0), hold: comparison, edit: fail}, Question},
-		"harm has ended":    {scene{phase: FullLoad, blue: 85, hold: comparison, edit: fail}, Store},
-		"a suspicion lasts": {scene{phase: Ramp, blue: 10, verdict: suspicion, hold: fallback, edit: fail}, Question},
+		"harm lasts":        {scene{phase: response.FullLoad, blue: 85, fails: failing(1, 0), mode: comparison, edit: fail}, response.Question},
+		"harm has ended":    {scene{phase: response.FullLoad, blue: 85, mode: comparison, edit: fail}, response.Store},
+		"a suspicion lasts": {scene{phase: response.Ramp, blue: 10, verdict: suspicion, mode: fallback, edit: fail}, response.Question},
 	} {
 		s, a := Respond(tt.scene.build(t))
-		if a.Kind != tt.want || !strings.Contains(a.Event.Sentence(), "no result") || s.Attempts.FailureRetests > 0 {
+		if a.Kind != tt.want || !strings.Contains(a.Event.Sentence(), "no result") || s.Attempts.Comparisons > 0 {
 			t.Errorf("%s: got %v and %+v, want action %d without a result", name, a, s.Attempts, tt.want)
 		}
 	}

@@ -1,4 +1,4 @@
-package response
+package monitor
 
 import (
 	"slices"
@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/internal/baseline"
+	"github.com/bluegreen-go/bluegreen/control/internal/measure"
+	"github.com/bluegreen-go/bluegreen/control/internal/response"
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/internal/outcome"
 	"github.com/bluegreen-go/bluegreen/internal/test/fleetsim"
@@ -17,7 +19,7 @@ import (
 type lastWatch struct {
 	fleet *fleetsim.Fleet
 	state State
-	seen  Observation
+	seen  measure.Observation
 }
 
 func newLastWatch(t *testing.T) *lastWatch {
@@ -27,17 +29,17 @@ func newLastWatch(t *testing.T) *lastWatch {
 	}
 	w := &lastWatch{fleet: fleetsim.New(1, time.Unix(1_800_000_000, 0), 1, "order")}
 	w.state.Baseline = baseline.Sample{{Subject: baseline.Subject{Service: "order", Of: "requests"}, Ended: 100, Rate: 40}}
-	w.seen = Observation{Plan: p, Phase: Ramp, Moment: Holding, Share: sdk.Both(1)}
+	w.seen = measure.Observation{Situation: response.Situation{Plan: p, Phase: response.Ramp, Moment: response.Holding, Share: sdk.Both(1)}}
 	w.fleet.SetBlueShare(50)
 	for range 120 {
 		w.serveSecond(40, 0)
 	}
-	w.seen.Step = p.Steps()[slices.IndexFunc(p.Steps(), EndsBalance)]
-	w.seen.Phase, w.seen.Moment, w.seen.PublishedAt, w.seen.Since = SecondColor, After, w.fleet.Now, w.fleet.Now
+	w.seen.Step = p.Steps()[slices.IndexFunc(p.Steps(), response.EndsBalance)]
+	w.seen.Phase, w.seen.Moment, w.seen.PublishedAt, w.seen.Since = response.SecondColor, response.After, w.fleet.Now, w.fleet.Now
 	return w
 }
 
-func (w *lastWatch) serveSecond(rate, fails float64) (a Action) {
+func (w *lastWatch) serveSecond(rate, fails float64) (a response.Action) {
 	f := w.fleet
 	f.SimulateSecond(rate, func(c sdk.Color, seed uint32) {
 		f.RandomProcess("order", c).Count(outcome.Call, "Place", c, seed, f.Rand.Float64() < fails, 0)
@@ -62,19 +64,19 @@ func TestCompletionNeedsEvidence(t *testing.T) {
 		"bursts that return":      {1, 4, 50, 40, 2, "keeps returning"},
 		"an outage, then no work": {1, 20, 999, 0, 0, "too little work"},
 	} {
-		w, a := newLastWatch(t), Action{}
-		for i := 0; i < 600 && a.Kind != Proceed && a.Kind < Question; i++ {
+		w, a := newLastWatch(t), response.Action{}
+		for i := 0; i < 600 && a.Kind != response.Proceed && a.Kind < response.Question; i++ {
 			if i%c.period < c.seconds {
 				a = w.serveSecond(40, c.fails)
 			} else {
 				a = w.serveSecond(c.otherRate, 0)
 			}
 		}
-		if got := w.state.Completion.Extensions; got != c.extensions || (a.Kind == Proceed) != (c.question == "") || !strings.Contains(a.Event.Sentence(), c.question) {
+		if got := w.state.Completion.Extensions; got != c.extensions || (a.Kind == response.Proceed) != (c.question == "") || !strings.Contains(a.Event.Sentence(), c.question) {
 			t.Errorf("%s: got %v after %d extensions, want the question %q after %d", name, a, got, c.question, c.extensions)
 		}
-		w.state = w.state.AfterAcceptance()
-		if a := w.serveSecond(40, 0); a.Kind != Proceed {
+		w.state.Accept()
+		if a := w.serveSecond(40, 0); a.Kind != response.Proceed {
 			t.Errorf("%s: got %v after promote, want that the release completes", name, a)
 		}
 	}

@@ -1,0 +1,26 @@
+package measure
+
+import (
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/control/internal/baseline"
+	"github.com/bluegreen-go/bluegreen/control/internal/finding"
+	"github.com/bluegreen-go/bluegreen/control/internal/response"
+)
+
+// meter is one call of [Measure]. Its methods change the memory, and add findings.
+type meter struct {
+	*Observation
+
+	now     time.Time
+	decided response.State // read only
+	memory  Memory
+	growth  baseline.Growth
+	found   finding.List
+}
+
+// add adds a finding of a kind.
+func (m *meter) add(kind finding.Kind, f finding.Finding) {
+	f.Kind = kind
+	m.found = append(m.found, f)
+}

@@ -1,0 +1,135 @@
+package response
+
+import (
+	"github.com/bluegreen-go/bluegreen/control/internal/finding"
+	"github.com/bluegreen-go/bluegreen/control/internal/message"
+)
+
+// Decide returns the next state and what the runner must do.
+func Decide(s State, in Input) (State, Action) {
+	d := &decider{Input: &in, state: s}
+	d.record()
+	a := d.decide()
+	if a.Kind == Stay && in.Phase != Unwatched {
+		a = d.escalateHarm()
+	}
+	return d.state, a
+}
+
+// record adds to the state what later decisions must know of this input.
+func (d *decider) record() {
+	switch {
+	case d.IsUnreadable, d.Phase == Unwatched:
+		return
+	case d.IsBeforeDrain(d.state):
+		d.state.Carried = 0.5
+		return
+	case d.Phase == FirstDeployment:
+		d.state.Attempts = Attempts{}
+	}
+	d.recordLateHarm()
+	if d.state.takeAnswer(harmFinding) {
+		d.state.endSearchForCause()
+	}
+	d.recordLoad()
+}
+
+// decide applies the rules in their order, up to the first action.
+func (d *decider) decide() Action {
+	if m, isMoving := d.state.Current.(moving); isMoving {
+		if a := m.move().judge(d); a.Kind != Stay {
+			return a
+		}
+	}
+	if a := d.reactToLostRuns(); a.Kind != Stay {
+		return a
+	}
+	if a := d.applyTable(); a.Kind != Stay {
+		return a
+	}
+	switch m := d.state.Current.(type) {
+	case InFallback:
+		return m.next(d)
+	case InExperiment:
+		return m.next(d)
+	case InResumption:
+		return d.followPlan()
+	case InWitness:
+		return m.next(d)
+	case InDismissal:
+		return m.next(d)
+	case InSparing:
+		return m.next(d)
+	case InStop:
+		return d.stop(Unknown, message.Text(m.Reason))
+	}
+	return d.advance()
+}
+
+// applyTable returns the first possible reaction of [Table].
+func (d *decider) applyTable() Action {
+	switch d.state.Mode() {
+	case Witnessing, Dismissing: // each reaction would give the old code more requests
+		return Action{}
+	case Sparing, Stopping: // an operator decides next
+		return Action{}
+	}
+	for c := Overloaded; c <= WorseThanBaseline; c++ {
+		if !d.has(c) {
+			continue
+		}
+		if a := d.react(c); a.Kind != Stay {
+			return a
+		}
+	}
+	return Action{}
+}
+
+func (d *decider) has(c Condition) bool {
+	switch c {
+	case Overloaded:
+		return d.isOverloaded()
+	case Worse:
+		return d.isProvenWorse()
+	case FailsPlainly:
+		return d.Findings.Has(finding.FailsPlainly)
+	case WorseThanEarlier:
+		return d.Findings.Has(finding.WorseThanEarlier)
+	case Different:
+		return d.Findings.Has(finding.Different) && !d.isVerdictOutdated()
+	case Suspect:
+		return d.isInDoubt()
+	case FirstSuffersAlone:
+		return d.firstSuffersAlone()
+	case BothSuffer:
+		areIndependent := d.isHarmOnBothColors() && !d.Findings.Has(finding.NoOldCode)
+		return areIndependent && d.hasLastingHarm()
+	}
+	return d.hasLastingHarm()
+}
+
+// react returns the action for a condition, or [Stay] if its reaction is not possible now.
+func (d *decider) react(c Condition) Action {
+	switch Table[d.Phase][c] {
+	case Wait: // the step goes on, and [decider.awaitEndOfDoubt] blocks the next one
+	case Abort:
+		return d.convict(d.Findings.First(finding.Worse).Text)
+	case Ask:
+		return d.ask(message.Message{})
+	case Notify:
+		return d.notify()
+	case FallBack:
+		return d.fallBack()
+	case Compare:
+		return d.compare(c)
+	case Equalize:
+		return d.equalize()
+	case AwaitOutside:
+		return d.awaitOutside()
+	case Spare:
+		return d.spare(c)
+	case Witness:
+		return d.callWitness()
+	}
+	return Action{}
+}
