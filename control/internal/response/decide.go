@@ -1,6 +1,8 @@
 package response
 
 import (
+	"time"
+
 	"github.com/bluegreen-go/bluegreen/control/internal/finding"
 	"github.com/bluegreen-go/bluegreen/control/internal/message"
 )
@@ -26,6 +28,9 @@ func (d *decider) record() {
 		return
 	case d.Phase == FirstDeployment:
 		d.state.Attempts = Attempts{}
+	}
+	if d.ExcusesHarm(d.state) { // the episode ends, so any further harm is news
+		d.state.Told.Episode = time.Time{}
 	}
 	d.recordLateHarm()
 	if d.state.takeAnswer(harmFinding) {
