@@ -202,3 +202,19 @@ func TestProcessesAreNamed(t *testing.T) {
 		}
 	}
 }
+
+func TestEpisodeOutlastsAShortGap(t *testing.T) {
+	seen := time.Unix(1_800_000_000, 0)
+	for gap, want := range map[time.Duration]bool{10 * time.Second: true, 11 * time.Second: false} {
+		if got := (Episode{Since: seen, SeenAt: seen}).withoutHarm(&Observation{}, sdk.Blue, seen.Add(gap)); got.Exists() != want {
+			t.Errorf("%v: got %+v, want an episode: %t", gap, got, want)
+		}
+	}
+}
+
+func TestSummaryNamesEachSkippedJobOnce(t *testing.T) {
+	m := Memory{Skipped: SkippedJobs{"b"}.With("a", "b")}
+	if got, want := m.Summary("healthy"), "healthy; closed gates have refused runs of a, b while"; !strings.HasPrefix(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

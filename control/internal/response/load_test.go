@@ -34,3 +34,11 @@ func TestSparingMovesOnlyWhatAHalfHasCarried(t *testing.T) {
 		}
 	}
 }
+
+func TestVerdictIgnoresTheSecondsAroundAnOverload(t *testing.T) {
+	d := at(FullLoad, 100, rush, fails(blue, second))
+	s, _ := Decide(d.state, *d.Input)
+	if want := (Span{now.Add(-40 * second), now.Add(10 * second)}); s.Overload != want {
+		t.Errorf("got %v, want %v", s.Overload, want)
+	}
+}

@@ -2,6 +2,7 @@ package response
 
 import (
 	"testing"
+	"time"
 
 	"pgregory.net/rapid"
 
@@ -56,4 +57,13 @@ func TestAddedHoldsAreNoLongerThanThoseOfTheRamp(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestQuietRampKeepsItsLastStepAndItsHold(t *testing.T) {
+	p := Pace{Plan: &plan.Plan{First: sdk.Blue}, Traffic: 0.1}
+	p.Plan.Ramp.Steps, p.Plan.Ramp.StartRate = plan.Doubling(), 1
+	step := plan.Step{Phase: plan.Ramping, Kind: plan.Share, Share: p.FirstStep(), Hold: time.Hour, MaxHold: time.Hour}
+	if hold, _ := p.ApproachHold(step); p.Skips(step) || hold != time.Hour {
+		t.Errorf("%s: got a hold of %v, and skipped: %t", step, hold, p.Skips(step))
+	}
 }
