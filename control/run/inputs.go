@@ -83,7 +83,7 @@ func (r *Runner) prepareInput(ctx context.Context, rec *record.Record, in Input)
 		if err := r.refuseDrift(ctx, rec, st); err != nil {
 			return err
 		}
-		if rec.State.Back || rec.State.Rollback { // the input continues these steps, as a retry does
+		if rec.State.ReturnsFirstColor() || rec.State.RestoresSecondColor() { // the input continues these steps, as a retry does
 			rec.RewindToLastShare(st.Channel)
 		}
 		rec.ChooseRollback(st)
@@ -107,7 +107,7 @@ func withPossibleCommands(err error, channel string, possible []Input) error {
 // abortsWithoutReports reports whether a rollback begins its abort before it reads the processes, because that
 // would take long. If the old code turns out to be gone, [session.rerouteRollback] deploys it.
 func (r *Runner) abortsWithoutReports(ctx context.Context, rec *record.Record) bool {
-	if phase := rec.Step().Phase; phase != plan.Ramping && phase != plan.Verifying || rec.State.ByRollback {
+	if phase := rec.Step().Phase; phase != plan.Ramping && phase != plan.Verifying || rec.State.SkipsDelays() {
 		return false
 	}
 	ch, err := r.client().Rules(ctx, rec.Channel)
@@ -216,7 +216,7 @@ func (r *Runner) finishAbort(ctx context.Context, rec *record.Record) (*record.R
 	for began := rec.State; ; {
 		s.enter(rec)
 		announce(rec)
-		if rec.State.Status != began.Status || rec.State.Back != began.Back || rec.State.Over() {
+		if rec.State.Status != began.Status || rec.State.ReturnsFirstColor() != began.ReturnsFirstColor() || rec.State.Over() {
 			return rec, nil
 		}
 		if r.controller != nil {
@@ -246,7 +246,7 @@ func (s *session) attemptAbort(ctx context.Context) error {
 			_ = s.Apply(ctx, rec, s.newChange(result)) // the caller gets the failure in any case
 		}
 		return fmt.Errorf("release of %s is %s: %w", rec.Channel, rec.State.Status, cmp.Or(result.Err, errors.New(result.Why)))
-	case in == record.AbortTooLate && !rec.State.ByRollback:
+	case in == record.AbortTooLate && !rec.State.SkipsDelays():
 		return errors.Join(result.Err, s.Apply(ctx, rec, s.newChange(result)))
 	}
 	s.AddFacts(ctx, rec, result.Input)

@@ -125,7 +125,7 @@ func (s *session) enter(rec *record.Record) {
 func (s *session) executeState(ctx context.Context) error {
 	rec := s.record
 	working := ctx
-	if rec.State.Status == Aborting || rec.State.Status == Running && (rec.State.IsRollback() || rec.State.Witness) {
+	if rec.State.Status == Aborting || rec.State.Status == Running && (rec.State.IsRollback() || rec.State.DeploysWitness()) {
 		working = s.Notifier.Delays(ctx, rec, record.ReasonToGoBack(rec.Log))
 	}
 	result := s.execute(working, s.Work(ctx, rec, s.observer.HoldEnd))
@@ -211,7 +211,7 @@ func (s *session) report(ctx context.Context, snapshot *checks.Snapshot, decisio
 // rerouteRollback replaces the failure of a rollback's abort if the old code is gone. The rollback then deploys that code.
 func (s *session) rerouteRollback(ctx context.Context, result steps.Result) steps.Result {
 	rec := s.record
-	if result.Input != Fail || rec.State.Status != Aborting || !rec.State.ByRollback {
+	if result.Input != Fail || rec.State.Status != Aborting || !rec.State.SkipsDelays() {
 		return result
 	}
 	st, err := s.Fenced(rec).Status(ctx, rec.Channel)

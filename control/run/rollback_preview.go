@@ -59,7 +59,7 @@ func (r *Runner) PreviewRollback(ctx context.Context, channel string) (*Rollback
 	}
 	p := &RollbackPreview{Aborts: rec.State.Status == Aborting, Warnings: append(doubts, describeLosses(rec, ch, reports)...)}
 	whyNoAbort, awaited, _ := rec.RollbackChoice()
-	if rec.State.Rollback {
+	if rec.State.RestoresSecondColor() {
 		p.WhyNoAbort = whyNoAbort
 	} else if p.Aborts && rec.ParsedPlan().Deploy.Manual && rec.Step().Phase == plan.Redeploying {
 		p.Warnings = append(p.Warnings, fmt.Sprintf("no process of %s has the new code yet; if you have begun to deploy it, stop that now", rec.First().Other()))

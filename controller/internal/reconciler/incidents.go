@@ -52,7 +52,7 @@ func (f *findings) incidents() map[string]string {
 		all[reasonRolledBack] = subject + " is " + describeTakeBack(f.state.Record)
 	case p.IsTakenBack():
 		all[reasonAborted] = subject + " is " + describeTakeBack(f.state.Record)
-	case p.State.Witness:
+	case p.State.DeploysWitness():
 		text := subject + " deploys the old code to one colour as a witness, to find out whether the new code causes the harm: "
 		all[reasonWitness] = strings.TrimSuffix(text+lastReasonOf(f.state.Record, run.Witness), ": ")
 	}

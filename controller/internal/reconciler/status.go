@@ -283,7 +283,7 @@ func wasAbortedByGate(rec *run.Record) bool {
 		if c.Input == run.GateBad && c.Status == run.Aborting {
 			return true
 		}
-		if c.Input == run.Retry && !rec.State.Back {
+		if c.Input == run.Retry && !rec.State.ReturnsFirstColor() {
 			return false
 		}
 	}

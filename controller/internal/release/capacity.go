@@ -35,7 +35,7 @@ func CapacityOf(ch *sdk.Channel, p *Progress) Capacity {
 	if p.State.Status == run.Aborted {
 		need = TrafficOf(ch)
 	}
-	if !p.isNewCodeAccepted() || p.State.Witness {
+	if !p.isNewCodeAccepted() || p.State.DeploysWitness() {
 		need = need.With(second, Whole)
 	}
 	if ch != nil && len(ch.Entry)+len(ch.Rings) > 0 && p.Step().Phase == plan.Ramping && !p.IsAborted() {
@@ -61,7 +61,7 @@ func (p *Progress) trafficAfterSteps(steps []plan.Step) Capacity {
 			return sdk.Both(Half)
 		}
 	}
-	if p.State.Rollback || !p.State.Deployed && !p.State.Back {
+	if p.State.RestoresSecondColor() || !p.State.Deployed && !p.State.ReturnsFirstColor() {
 		return sdk.Both(Half)
 	}
 	return Capacity{} // an earlier release has left the channel in some state

@@ -61,11 +61,11 @@ func (p *Progress) IsAborted() bool {
 }
 
 // IsGoingBack reports whether the release restores the old code, or has restored it.
-func (p *Progress) IsGoingBack() bool { return p.State.Back || p.State.IsRollback() }
+func (p *Progress) IsGoingBack() bool { return p.State.ReturnsFirstColor() || p.State.IsRollback() }
 
 // isNewCodeAccepted reports whether the new code has passed its verification.
 func (p *Progress) isNewCodeAccepted() bool {
-	return p.State.Rollback || !p.IsAborted() && slices.Contains([]plan.Phase{plan.Redeploying, plan.Balancing}, p.Step().Phase)
+	return p.State.RestoresSecondColor() || !p.IsAborted() && slices.Contains([]plan.Phase{plan.Redeploying, plan.Balancing}, p.Step().Phase)
 }
 
 func (p *Progress) acceptsInput(in run.Input) bool { return slices.Contains(p.Possible, in) }

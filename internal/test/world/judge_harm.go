@@ -79,7 +79,7 @@ func (j *judge) trackStops(rec *run.Record, c run.Change) {
 		return
 	}
 	isContinued := c.Input == run.Retry || c.Input == run.Continue
-	isGoingBack := rec.State.Back || rec.State.IsRollback()
+	isGoingBack := rec.State.ReturnsFirstColor() || rec.State.IsRollback()
 	if j.attempt.isStopped && isContinued && !isGoingBack {
 		j.attempt = attempt{}
 	}

@@ -110,7 +110,7 @@ func eventOfReason(rec *record.Record) response.Event {
 // isEndOpen reports whether the release waits for something that no forecast knows, such as the end of harm.
 func (a *account) isEndOpen(users timeline.Users) bool {
 	isWatched := a.rec.WatchPhase() != response.Unwatched
-	return a.rec.State.Witness || a.watch.Mode().SuspendsStep() || isWatched && users.State == timeline.Worse
+	return a.rec.State.DeploysWitness() || a.watch.Mode().SuspendsStep() || isWatched && users.State == timeline.Worse
 }
 
 func describeState(s record.State) message.Message {
@@ -162,7 +162,7 @@ func (a *account) addVerdict(t *timeline.Timeline) {
 		t.Health = withoutHealthy(a.Health)
 	}
 	hasFindings := a.Health != nil && len(a.Health.Findings) > 0
-	isOutdated := state.Back || state.IsRollback() || a.rec.IsReasonAVerdict()
+	isOutdated := state.ReturnsFirstColor() || state.IsRollback() || a.rec.IsReasonAVerdict()
 	switch {
 	case isOutdated, isInDoubt && !hasFindings:
 		return

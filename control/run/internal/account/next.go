@@ -36,7 +36,7 @@ func nextAtStop(rec *record.Record, users timeline.Users) timeline.Action {
 	switch {
 	case state.Status == record.Aborted:
 		return action(record.Rollback, nextAfterAbort, message.Color(rec.First()))
-	case record.IsBlockedAbort(last) && !state.ByRollback:
+	case record.IsBlockedAbort(last) && !state.SkipsDelays():
 		return action(record.Rollback, nextInBlockedAbort)
 	case state.Status == record.Paused:
 		return action(record.Resume, nextResume)

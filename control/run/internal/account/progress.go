@@ -57,7 +57,7 @@ func (a *account) visits() []visit {
 
 // startOfWay returns the index of the first change that belongs to the steps of a state.
 func startOfWay(log []record.Change, s record.State) int {
-	if !s.Back && !s.Rollback {
+	if !s.ReturnsFirstColor() && !s.RestoresSecondColor() {
 		return 0
 	}
 	for i, c := range slices.Backward(log) {

@@ -37,7 +37,7 @@ func (a *account) steps() (all []timeline.Step) {
 		}
 	}
 	switch {
-	case state.Status == record.Aborting && state.ByRollback:
+	case state.Status == record.Aborting && state.SkipsDelays():
 		back, _ := a.rec.Machine().Next(state, record.Done) // every abort accepts it
 		return append(all, a.comingSteps(back)...)
 	case state.Status == record.Aborting, state.Status == record.Aborted, state.Over():
@@ -45,7 +45,7 @@ func (a *account) steps() (all []timeline.Step) {
 	}
 	state.At++
 	all = append(all, a.comingSteps(state)...)
-	if state.Witness {
+	if state.DeploysWitness() {
 		all = append(all, a.comingSteps(a.rec.Machine().AfterWitness())...)
 	}
 	return all
@@ -94,7 +94,7 @@ func (a *account) skips(step plan.Step) bool {
 // pace returns the pace in a state. The runner adds nothing to a way back, or to the drain for a fix.
 func (a *account) pace(s record.State) response.Pace {
 	isUrgent := a.rec.Machine().Step(s).Phase == plan.Draining && (a.rec.Replaces != nil || a.rec.IsFix())
-	if s.Back || s.Rollback || isUrgent {
+	if s.ReturnsFirstColor() || s.RestoresSecondColor() || isUrgent {
 		return response.Pace{Plan: a.plan}
 	}
 	return a.watch.Pace(a.plan)

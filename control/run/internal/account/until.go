@@ -29,7 +29,7 @@ func (a *account) until(present timeline.Step, users timeline.Users) (message.Me
 		return untilWindow.New(), 0
 	case a.WaitLeft > 0:
 		return untilWaitEnds.New(a.Wait), a.WaitLeft
-	case step.Kind == plan.DeployTo && a.rec.State.Witness:
+	case step.Kind == plan.DeployTo && a.rec.State.DeploysWitness():
 		return untilWitnessRuns.New(message.Color(step.Color), a.rec.StartTimeout().Round(time.Second)), 0
 	case step.Kind == plan.DeployTo:
 		return untilDeployed.New(message.Color(step.Color), a.rec.DeployTimeout()), 0

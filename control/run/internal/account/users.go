@@ -39,7 +39,7 @@ func (a *account) users() timeline.Users {
 		return timeline.Users{State: timeline.InDoubt, Text: usersInDoubt.New(figures)}
 	case hasFinding: // the baseline has neither rejections nor work that hangs
 		return timeline.Users{State: timeline.InDoubt, Text: usersWithFinding.New(message.Color(a.Health.New), figures)}
-	case a.watch.Completion.Extensions > 0 && a.rec.Step().Kind == plan.Share && !a.rec.State.Back:
+	case a.watch.Completion.Extensions > 0 && a.rec.Step().Kind == plan.Share && !a.rec.State.ReturnsFirstColor():
 		return timeline.Users{State: timeline.InDoubt, Text: usersUnproven.New(figures)}
 	case a.lacksReports():
 		return timeline.Users{Text: usersIncomplete.New(figures)}

@@ -16,7 +16,7 @@ import (
 func (a *account) numberedSteps() (all []timeline.Step, count int) {
 	state := a.rec.State
 	called := a.rec.WitnessChange()
-	if called < 0 || state.Back || state.IsRollback() {
+	if called < 0 || state.ReturnsFirstColor() || state.IsRollback() {
 		return a.steps(), len(a.rec.Machine().Steps(state))
 	}
 	all, reached := a.stepsBeforeWitness(called)
@@ -24,7 +24,7 @@ func (a *account) numberedSteps() (all []timeline.Step, count int) {
 	all = append(all, a.loggedSteps(called)...)
 	all = append(all, rest...)
 	ownSteps := 0 // of the witness, which have the numbers of a rollback
-	if state.Witness {
+	if state.DeploysWitness() {
 		ownSteps = len(a.rec.Machine().Steps(state)) - state.At
 	} else if a.watch.HasWitness() {
 		ownSteps = 1

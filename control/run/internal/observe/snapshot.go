@@ -113,7 +113,7 @@ func (o *Observer) read(ctx context.Context, s *checks.Snapshot, state monitor.S
 	fleetDue := o.fleetReadAt.Add(o.interval(state))
 	originalsDue := o.originalsReadAt.Add(originalsInterval)
 	wait := time.Until(fleetDue)
-	movesForward := !rec.State.Back && rec.Step().Kind != plan.Finish // the last step compares the originals by itself
+	movesForward := !rec.State.ReturnsFirstColor() && rec.Step().Kind != plan.Finish // the last step compares the originals by itself
 	watchesOriginals := rec.HasConfig() && movesForward && rec.CheckInput(record.GateBad, nil) == nil
 	if watchesOriginals {
 		wait = min(wait, time.Until(originalsDue))

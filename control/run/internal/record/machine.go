@@ -61,11 +61,11 @@ type State struct {
 func (s State) Over() bool { return s.Status == Completed || s.Status == GivenUp }
 
 // IsRollback reports whether a rollback is in progress, or has ended the release.
-func (s State) IsRollback() bool { return s.route().restoresBoth() || s.route().skipsDelays() }
+func (s State) IsRollback() bool { return s.route().restoresBoth() || s.SkipsDelays() }
 
 // isGoingBack reports whether the release leaves the new code, or has left it.
 func (s State) isGoingBack() bool {
-	return s.route().returnsFirst() || s.IsRollback() || s.isInAbort()
+	return s.ReturnsFirstColor() || s.IsRollback() || s.isInAbort()
 }
 
 func (s State) isInAbort() bool { return s.Status == Aborting || s.Status == Aborted }
@@ -166,9 +166,9 @@ func (m *Machine) Step(s State) plan.Step { return m.Steps(s)[s.At] }
 // runner may still take the colour out. So do a rollback and a release that replaces another one.
 func (m *Machine) Fences(s State) bool {
 	kind := m.Step(s).Kind
-	turnsBack := s.route().returnsFirst() && (kind == plan.Open || s.At == 0)
+	turnsBack := s.ReturnsFirstColor() && (kind == plan.Open || s.At == 0)
 	takesOver := s.Deployed && kind == plan.Activate
-	beginsWitness := s.route() == witnessing && kind == plan.Withdraw
+	beginsWitness := s.DeploysWitness() && kind == plan.Withdraw
 	return s.Status == Aborting || kind == plan.Finish || turnsBack || takesOver || beginsWitness
 }
 
@@ -189,9 +189,9 @@ func (m *Machine) Next(s State, in Input) (State, error) {
 		return refuse("the release is %s", s.StatusText())
 	case s.IsRollback() && slices.Contains([]Input{Abort, GateBad, GiveUp}, in):
 		return refuse("the release is being rolled back")
-	case s.route() == witnessing && slices.Contains([]Input{Abort, GateBad, GiveUp}, in):
+	case s.DeploysWitness() && slices.Contains([]Input{Abort, GateBad, GiveUp}, in):
 		return refuse("%s is getting the old code as a witness", m.plan.First.Other())
-	case s.route() == witnessing && s.Status == Running && in == Fail:
+	case s.DeploysWitness() && s.Status == Running && in == Fail:
 		return m.deployAgain(plan.Redeploying), nil
 	}
 	switch in {
@@ -213,7 +213,7 @@ func (m *Machine) Next(s State, in Input) (State, error) {
 		if s.Status != Aborting || m.Step(s).Phase != plan.Redeploying {
 			return refuse("no deployment is being aborted")
 		}
-		if s.route().skipsDelays() {
+		if s.SkipsDelays() {
 			return m.redeployBoth(m.plan.First.Other(), s.Why), nil
 		}
 		s.Status = Failed
@@ -280,7 +280,7 @@ func askOrAccept(s State, in Input, refuse refuseFunc) (State, error) {
 
 func (m *Machine) completeStep(s State, refuse refuseFunc) (State, error) {
 	switch step := m.Step(s); {
-	case s.Status == Aborting && s.route().skipsDelays():
+	case s.Status == Aborting && s.SkipsDelays():
 		return State{Status: Running, Deployed: s.Deployed, Why: s.Why}.on(returningAtOnce), nil
 	case s.Status == Aborting:
 		s.Status = Aborted
@@ -306,7 +306,7 @@ func (m *Machine) advanceToNextStep(s State) State {
 	s.Status = Running
 	s.Why = ""
 	if s.At == len(m.Steps(s)) {
-		if s.route() == witnessing {
+		if s.DeploysWitness() {
 			return m.AfterWitness()
 		}
 		s.Status = Completed
@@ -391,5 +391,5 @@ func (m *Machine) giveUp(s State, refuse refuseFunc) (State, error) {
 // NeedsShareBeforeFinish reports whether a release ends before its first drain, and an emergency stop has
 // taken the work from a colour in the meantime.
 func NeedsShareBeforeFinish(s State, ch *sdk.Channel) bool {
-	return s.route().returnsFirst() && !s.Deployed && min(ch.StageOf(sdk.Blue), ch.StageOf(sdk.Green)) == sdk.Registered
+	return s.ReturnsFirstColor() && !s.Deployed && min(ch.StageOf(sdk.Blue), ch.StageOf(sdk.Green)) == sdk.Registered
 }

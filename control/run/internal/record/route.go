@@ -55,3 +55,15 @@ func (r route) hurried() route {
 	}
 	return turningBack
 }
+
+// ReturnsFirstColor reports whether the steps bring the first colour back with the old code, which the second one still has.
+func (s State) ReturnsFirstColor() bool { return s.route().returnsFirst() }
+
+// RestoresSecondColor reports whether the steps deploy the old code to the second colour, in a rollback or as a witness.
+func (s State) RestoresSecondColor() bool { return s.route().restoresSecond() }
+
+// DeploysWitness reports whether only the second colour gets the old code, and the release continues after that.
+func (s State) DeploysWitness() bool { return s.route() == witnessing }
+
+// SkipsDelays reports whether a rollback has begun the abort or the return of the first colour, which then has no gates and holds.
+func (s State) SkipsDelays() bool { return s.route().skipsDelays() }

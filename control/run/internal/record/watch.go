@@ -45,7 +45,7 @@ func (r *Record) WatchPhase() response.Phase {
 	switch phase := response.PhaseOf(step); {
 	case r.State.Over(), r.State.isGoingBack(), r.HealthGate() == nil:
 		return response.Unwatched
-	case r.State.route() == witnessing:
+	case r.State.DeploysWitness():
 		return response.SecondDeployment
 	case len(step.During) > 0:
 		return phase
@@ -140,7 +140,7 @@ func (r *Record) updateWatch(before *Record, in Input, now time.Time) {
 		r.watch.EndAbort()
 	case in == Witness:
 		r.watch.DeployWitness()
-	case in == Done && before.State.route() == witnessing && r.State.route() != witnessing:
+	case in == Done && before.State.DeploysWitness() && r.State.route() != witnessing:
 		r.watch.OpenWitness(r.plan, now)
 	case in == Continue && before.State.IsAsking:
 		r.watch.Accept()
@@ -259,7 +259,7 @@ const LastChance = "last chance to abort: the old code will be replaced without 
 // IsLastChanceToAbort reports whether the release can still be aborted, and no later step waits for an
 // operator before the old code is replaced.
 func (r *Record) IsLastChanceToAbort() bool {
-	if r.State.route().returnsFirst() || r.State.Over() || r.State.isInAbort() || r.State.Status == Failed || r.watch.HasWitness() {
+	if r.State.ReturnsFirstColor() || r.State.Over() || r.State.isInAbort() || r.State.Status == Failed || r.watch.HasWitness() {
 		return false
 	}
 	steps := r.Machine().Steps(r.State)[r.State.At:]

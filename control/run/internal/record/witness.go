@@ -124,7 +124,7 @@ func (r *Record) IsDeploying(now time.Time) bool {
 // DeployTimeout returns how long the present deployment may take. A script that waits for old code that does not
 // start must not keep a half dead for the whole timeout of the plan.
 func (r *Record) DeployTimeout() time.Duration {
-	if r.State.route() == witnessing {
+	if r.State.DeploysWitness() {
 		return min(2*r.usualDeploymentLimit(), r.plan.Deploy.Timeout)
 	}
 	return r.plan.Deploy.Timeout
@@ -133,7 +133,7 @@ func (r *Record) DeployTimeout() time.Duration {
 // StartTimeout returns how long processes may take to start after the deployer has returned. Users suffer while
 // a witness is deployed, so a script that cannot restore must not use up the whole timeout.
 func (r *Record) StartTimeout() time.Duration {
-	if r.State.route() == witnessing || r.ReplacesWitness() {
+	if r.State.DeploysWitness() || r.ReplacesWitness() {
 		return r.usualDeploymentLimit()
 	}
 	return r.plan.Deploy.Timeout
@@ -141,5 +141,5 @@ func (r *Record) StartTimeout() time.Duration {
 
 // isUnderWitness reports whether a witness is being deployed or replaced, or is compared with the code of a colour.
 func (r *Record) isUnderWitness(color sdk.Color) bool {
-	return color == r.First() && (r.State.route() == witnessing || r.watch.HasWitness() || r.ReplacesWitness() && r.HasRejectedSecondColor())
+	return color == r.First() && (r.State.DeploysWitness() || r.watch.HasWitness() || r.ReplacesWitness() && r.HasRejectedSecondColor())
 }

@@ -32,7 +32,7 @@ func (e *Executor) prepareConfigActivation(ctx context.Context, rec *record.Reco
 		return nil
 	}
 	configs := e.Fenced(rec).Configs(rec.Channel)
-	if rec.Replaces != nil && !rec.State.Rollback { // the originals have the content of the serving colour
+	if rec.Replaces != nil && !rec.State.RestoresSecondColor() { // the originals have the content of the serving colour
 		if err := configs.Pin(ctx, rec.First().Other(), appconfig.ColorPins{}); err != nil {
 			return err
 		}
@@ -50,7 +50,7 @@ func (e *Executor) awaitConfigMayBegin(ctx context.Context, rec *record.Record) 
 	switch {
 	case !rec.HasConfig():
 		return nil
-	case rec.State.Rollback: // the controller may be down, and pods with the new content may not start
+	case rec.State.RestoresSecondColor(): // the controller may be down, and pods with the new content may not start
 		return s.With(store.WithTimeout(wayBackConfigTimeout), store.WithForce(true)).Configs(rec.Channel).AwaitCapacity(ctx)
 	}
 	if err := e.CheckNoOtherConfigRelease(ctx, rec); err != nil { // two releases may have begun at the same time

@@ -160,7 +160,7 @@ func (e *Executor) activate(ctx context.Context, s *store.Store, rec *record.Rec
 		_, err := s.Activate(ctx, rec.Channel, release)
 		return err
 	}
-	if rec.State.Rollback {
+	if rec.State.RestoresSecondColor() {
 		release.ID += "-rollback"
 	}
 	if err := e.prepareConfigActivation(ctx, rec, release.ID); err != nil {
@@ -248,7 +248,7 @@ func (e *Executor) withdrawFirstColor(ctx context.Context, rec *record.Record, c
 		_, err := e.Fenced(rec).Abort(ctx, rec.Channel, rec.First(), false)
 		return err
 	}
-	if !rec.State.ByRollback || !rec.State.Deployed || ch.StageOf(rec.First()) == sdk.Out {
+	if !rec.State.SkipsDelays() || !rec.State.Deployed || ch.StageOf(rec.First()) == sdk.Out {
 		return abort()
 	}
 	if !reporting.IsLarge(ch) { // in a large channel, the read of the reports would delay the abort

@@ -42,7 +42,7 @@ func (v *Views) Health(c *state.Channel) (out HealthView) {
 
 // showsReasonAsVerdict reports whether the present verdict replaces the stored reason, which is only in English.
 func showsReasonAsVerdict(rec *run.Record, t *timeline.Timeline) bool {
-	return rec.IsReasonShownBy(t.Health) && !rec.State.Back && !rec.State.IsRollback()
+	return rec.IsReasonShownBy(t.Health) && !rec.State.ReturnsFirstColor() && !rec.State.IsRollback()
 }
 
 // newVerdict describes a verdict, which may be nil.

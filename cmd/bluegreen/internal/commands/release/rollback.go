@@ -101,7 +101,7 @@ func (r *rollback) execute(ctx context.Context) error {
 	if isInProgress := errors.Is(err, run.ErrIllegal) && rec.State.IsRollback(); err != nil && !isInProgress {
 		return err
 	}
-	if p.Aborts && rec.State.Rollback {
+	if p.Aborts && rec.State.RestoresSecondColor() {
 		r.printChangedSteps(ctx)
 	}
 	if rec.State.Status == run.Aborting && rec.ParsedPlan().Deploy.Controller != nil { // the controller may be down
