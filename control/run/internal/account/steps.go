@@ -93,7 +93,7 @@ func (a *account) skips(step plan.Step) bool {
 
 // pace returns the pace in a state. The runner adds nothing to a way back, or to the drain for a fix.
 func (a *account) pace(s record.State) response.Pace {
-	isUrgent := a.rec.Machine().Step(s).Phase == plan.Draining && (a.rec.Replaces != nil || a.rec.IsFix())
+	isUrgent := a.rec.Machine().Step(s).Phase == plan.Draining && (a.rec.Replaces != nil || a.rec.MendsOutage())
 	if s.ReturnsFirstColor() || s.RestoresSecondColor() || isUrgent {
 		return response.Pace{Plan: a.plan}
 	}

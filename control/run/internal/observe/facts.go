@@ -91,7 +91,7 @@ func (r Reader) ReadDeadLetters(ctx context.Context, rec *record.Record) {
 // isRampUseless reports whether a fix must get all traffic at once, because a mended service is still down on the
 // old colour. In a ramp, its requests would fail or mix old and new code. Without proof, the ramp stays.
 func (r Reader) isRampUseless(ctx context.Context, rec *record.Record, st *store.Status) bool {
-	if !rec.IsFix() {
+	if !rec.MendsOutage() {
 		return false
 	}
 	registered, err := r.findUnreportedServices(ctx, rec, st)
@@ -133,7 +133,7 @@ func (r Reader) RecordDownServices(ctx context.Context, rec, last *record.Record
 		rec.BeginWith(second) // the colour that still serves must not be drained first
 	}
 	rec.Facts.Down = down
-	if rec.IsFix() {
+	if rec.MendsOutage() {
 		rec.Reject(rec.First())
 	}
 	return nil

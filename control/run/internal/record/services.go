@@ -116,8 +116,8 @@ func (r *Record) StaysDown(service string, code Code) bool {
 	return wasDown && (code != NewCode || !r.DeploysService(service))
 }
 
-// IsFix reports whether the release deploys a service that was down when it began.
-func (r *Record) IsFix() bool {
+// MendsOutage reports whether the release deploys a service that was down when it began.
+func (r *Record) MendsOutage() bool {
 	return slices.ContainsFunc(slices.Collect(maps.Keys(r.Facts.Down)), r.DeploysService)
 }
 
@@ -127,7 +127,7 @@ func (r *Record) SkipsStep(step plan.Step) bool {
 	if r.watch.RampPace(r.plan).Skips(step) {
 		return true
 	}
-	skipsDrain := step.Phase == plan.Draining && r.IsFix()
+	skipsDrain := step.Phase == plan.Draining && r.MendsOutage()
 	skipsRamp := step.Phase == plan.Ramping && r.Facts.SkipsRamp
 	return step.Kind == plan.Share && (skipsDrain || skipsRamp)
 }

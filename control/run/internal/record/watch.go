@@ -51,7 +51,7 @@ func (r *Record) WatchPhase() response.Phase {
 		return phase
 	case phase == response.Ramp, phase == response.FullLoad:
 		return response.Unwatched
-	case phase == response.FirstDrain && (r.State.Deployed || r.IsFix()): // the colour must not get its share back
+	case phase == response.FirstDrain && (r.State.Deployed || r.MendsOutage()): // the colour must not get its share back
 		return response.FirstDeployment
 	default:
 		return phase

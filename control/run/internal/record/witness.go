@@ -99,7 +99,7 @@ func (r *Record) ReasonAgainstRollback() (response.Cause, bool) {
 // CanRestore reports whether the runner can give a colour the old code, and the versions would show a failure.
 func (r *Record) CanRestore() bool {
 	switch {
-	case r.plan.Deploy.Manual, r.IsFix(): // old code that was down shows nothing
+	case r.plan.Deploy.Manual, r.MendsOutage(): // old code that was down shows nothing
 		return false
 	case r.plan.Deploy.Controller != nil, r.plan.IsConfigOnly():
 		return true
