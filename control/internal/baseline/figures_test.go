@@ -197,3 +197,40 @@ func TestDurationsOfOperations(t *testing.T) {
 	wantText(t, "true false", haveGrown(timed(8, 15), timed(8, 10)), haveGrown(timed(7, 15), timed(8, 10)))
 	wantText(t, "true false", haveGrown(timed(4, 15), timed(4, 15)), haveGrown(timed(4, 15), timed(4, 14)))
 }
+
+func TestToleratedFailuresHaveThreeTimesTheUsualOdds(t *testing.T) {
+	wantText(t, "0.51", toleratedFailures(Level{Failed: 2500, Ended: 10_000}, plan.Tolerance{FailureRatio: 1.5, FailureMargin: new(plan.Percent)}))
+}
+
+func TestFailuresAreNamedBeforeSlowness(t *testing.T) {
+	wantText(t, "-1", slices.Compare(Counts{}.rank(&Harm{}, nil), Counts{}.rank(&Harm{Limit: time.Second}, nil)))
+}
+
+func TestOnlyMessagesRecoverOnTheOtherColour(t *testing.T) {
+	for subject, want := range map[Subject]string{orders: "false", payments: "true"} {
+		c := exactCounts(subject, nil, []work{{0, 100}})
+		wantText(t, want, Recovery{Subject: subject, Harmed: 0.4, Usual: 0.1}.Add(c, sdk.Blue).IsShown())
+	}
+}
+
+func TestTrafficIsThatOfAServiceAfterItsFirstSlot(t *testing.T) {
+	c := Read(blueIsOut, nil, jobTime)
+	stream := outcome.Stream{Key: outcome.Key{Kind: outcome.Call, Color: uint8(sdk.Green)}}
+	for i, ended := range []int64{1, 60, 63} {
+		stream.Intervals = append(stream.Intervals, outcome.Interval{From: presentSlot - 3 + outcome.Slot(i), Counts: outcome.Counts{Ended: ended}})
+	}
+	c.addProcess(blueIsOut, &sdk.Identity{Service: "order"}, &outcome.History{CompleteUntil: jobTime, Streams: []outcome.Stream{stream}}, presentSlot-3)
+	wantText(t, "12.3", append(c.Sample(time.Time{}, sdk.Green), Level{Subject: wholeRequests, Rate: 99}).Traffic())
+}
+
+func TestOnlyASlowOperationExplainsSlowRequests(t *testing.T) {
+	usual, present := Durations{"a": time.Second}, map[string]timing{"a": {count: outcome.Tally{Recent: 1}}}
+	wantText(t, "true false", usual.hasOperationFrom(time.Second, present), usual.hasOperationFrom(2*time.Second, present))
+}
+
+func TestEnoughWorkLeavesNoBlindSpot(t *testing.T) {
+	for ended, want := range map[int64]string{littleWork - 1: "false", littleWork: "true"} {
+		levels := Sample{{Subject: orders, Ended: ended}}
+		wantText(t, want, Sums{Levels: levels}.BlindSpot(levels, nil).IsZero())
+	}
+}

@@ -90,7 +90,7 @@ func TestFailuresBecomeFindings(t *testing.T) {
 	if got := r.memory.Summary("healthy"); !strings.HasPrefix(got, "worse than before") || !strings.Contains(got, "failed in the release") {
 		t.Errorf("got the summary %q, want the harm and the tally", got)
 	}
-	if !r.serve(10, sdk.Neutral).Findings.Has(finding.Episode) || r.serve(30, sdk.Neutral).Findings.Has(finding.Episode, finding.Harm) {
+	if !r.serve(10, sdk.Neutral).Findings.Has(finding.Episode) || r.serve(30, sdk.Neutral).Findings.Has(finding.Episode, finding.Harm, finding.Excess) {
 		t.Error("want an episode that ends some seconds after the failures")
 	}
 }
@@ -146,8 +146,12 @@ func TestEachPhaseAddsToItsOwnTotal(t *testing.T) {
 func TestOnlyTheOldCodeFillsTheBaseline(t *testing.T) {
 	for phase, want := range map[response.Phase]bool{response.FirstDeployment: true, response.FullLoad: false} {
 		r := newRelease(t, phase)
+		r.serve(20, sdk.Blue)
 		r.memory.Baseline = nil
-		load := r.serve(10, sdk.Blue).Load
+		load := r.serve(5, sdk.Blue).Load
+		if got := r.memory.Baseline.Users().Failed; got > 0 {
+			t.Errorf("phase %d: got %d failures of the new code in the baseline", phase, got)
+		}
 		if load.HasBaseline != want || load.IsBaselineFailing || (load.RampTraffic > 0) != want || math.Abs(load.Traffic-40) > 5 {
 			t.Errorf("phase %d: got %+v", phase, load)
 		}

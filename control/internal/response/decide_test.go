@@ -11,6 +11,9 @@ import (
 )
 
 func TestWaitsEndWhenNothingLooksWorse(t *testing.T) {
+	startRate := func(rate float64) edit {
+		return func(d *decider) { d.Plan.Ramp.StartRate, d.Step.Share = rate, d.firstStep() }
+	}
 	pending := func(d *decider) { d.Coverage.IsPending = true }
 	automatic := func(d *decider) { d.Step.Hold, d.Step.MaxHold = 10*second, 40*second }
 	rules{
@@ -30,6 +33,7 @@ func TestWaitsEndWhenNothingLooksWorse(t *testing.T) {
 		"too few requests":                        {at(Ramp, 5, approaching, automatic), "stay"},
 		"the longest hold":                        {at(Ramp, 5, approaching, automatic, held(40*second)), "store follow"},
 		"the second colour begins":                {at(SecondColor, 100), "store approach.*green gets 10%"},
+		"a busy ramp begins below its first step": {at(Ramp, 0, startRate(0.4)), "store approach.*blue gets 1%"},
 		"the load test begins":                    {at(FirstDrain, 50), "store approach.*green gets 60%.*Carried:0.5 "},
 		"the load test begins at its first share": {at(FirstDrain, 40), "store approach.*green gets 60%"},
 		"the baseline fails":                      {at(FirstDrain, 50, held(briefHold), func(d *decider) { d.Load.IsBaselineFailing = true }), "proceed"},
@@ -173,6 +177,7 @@ func TestSparingAndCompletion(t *testing.T) {
 		"too early to ask":               {at(SecondColor, 0, sparing, held(14*second)), "stay"},
 		"the question":                   {at(SecondColor, 0, sparing, held(briefHold)), `ask.*Asked:\[processes`},
 		"users fare worse":               {at(SecondColor, 0, sparing, served(green, 0, 400)), "store spare.*green gets 50%"},
+		"no traffic has moved":           {at(LastWatch, 50, during(InSparing{Move: move(50, 50), Color: blue}), served(green, 0, 400)), "ask"},
 		"the past is too old":            {at(SecondColor, 0, sparing, served(green, 0, 400), held(maxRecovery)), "ask"},
 		"the other colour suffers alike": {at(SecondColor, 0, sparing, fails(green, second), served(green, 200, 400), held(maxRecovery)), "store resume.*suffers too"},
 		"the other colour suffers less":  {at(SecondColor, 0, sparing, fails(green, second), served(green, 300, 400)), "stay"},

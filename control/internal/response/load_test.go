@@ -42,3 +42,17 @@ func TestVerdictIgnoresTheSecondsAroundAnOverload(t *testing.T) {
 		t.Errorf("got %v, want %v", s.Overload, want)
 	}
 }
+
+func TestRushBeginsAboveTheCarriedLoad(t *testing.T) {
+	if s := (State{Carried: 2}); s.IsRush(2.2) || !s.IsRush(2.3) {
+		t.Error("want a rush only above 1.1 times the carried load")
+	}
+}
+
+func TestVerdictForgetsThePastOfMendedProcesses(t *testing.T) {
+	d := at(SecondColor, 0, during(InSparing{Move: move(50, 0), Color: blue}), accepted(processesFinding))
+	s, _ := Decide(d.state, *d.Input)
+	if want := (Span{now.Add(-experimentMemory), now}); s.Overload != want {
+		t.Errorf("got %v, want %v", s.Overload, want)
+	}
+}
