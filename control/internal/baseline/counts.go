@@ -115,7 +115,7 @@ func Read(ch *sdk.Channel, reports []sdk.Report, now time.Time) Counts {
 		}
 	}
 	c.firstSlot = firstSlot
-	for i := range histories {
+	for i := range reports {
 		h := &histories[i]
 		if now.Sub(h.CompleteUntil).Abs() > h.MaxReportInterval+reportDelay {
 			continue
