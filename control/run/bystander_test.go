@@ -25,7 +25,7 @@ notify: [{url: 'http://127.0.0.1:1/chat', format: slack, events: [needs-person]}
 `
 
 const (
-	wayBackProblem = "the way back to the old code has a problem: search/green"
+	wayBackProblem = "the way back to the old code has a problem"
 	failedMove     = "the runner could not move the traffic"
 )
 
@@ -56,17 +56,24 @@ func TestUsersLeaveFailingCodeDespiteAnotherService(t *testing.T) {
 		w.restartWithVersion("search", sdk.Blue, "v1.1")
 		w.restartWithVersion("search", sdk.Green, "v1.1")
 	}
+	addWrongVersion := func(w *testCluster) {
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		w.startProcess("order", sdk.Green, "v1.1")
+	}
 	crash := func(w *testCluster) { w.backend.crashedBoots.Store(w.clients["search/green"].Identity().Boot, true) }
 	for name, tt := range map[string]struct {
-		policy sdk.WhenEmpty
-		event  func(*testCluster)
-		want   Status
-		rules  string
+		policy   sdk.WhenEmpty
+		event    func(*testCluster)
+		want     Status
+		rules    string
+		problems int // an unchanged service may have any version
 	}{
-		"patched":                  {sdk.UseOther, patch, Aborted, ` 0:\d+ out:full$`},
-		"patched, when empty fail": {sdk.Fail, patch, Aborted, ` 0:\d+ out:full$`},
-		"stopped":                  {sdk.UseOther, (*testCluster).stopGreenSearch, Aborting, ` 0:\d+ registered:full$`},
-		"crashed":                  {sdk.UseOther, crash, Aborting, ` 0:\d+ registered:full$`},
+		"patched":                  {sdk.UseOther, patch, Aborted, ` 0:\d+ out:full$`, 0},
+		"patched, when empty fail": {sdk.Fail, patch, Aborted, ` 0:\d+ out:full$`, 0},
+		"wrong version":            {sdk.Fail, addWrongVersion, Aborted, ` 0:\d+ out:full$`, 1},
+		"stopped":                  {sdk.UseOther, (*testCluster).stopGreenSearch, Aborting, ` 0:\d+ registered:full$`, 1},
+		"crashed":                  {sdk.UseOther, crash, Aborting, ` 0:\d+ registered:full$`, 1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			withCluster(t, func(t *testing.T, w *testCluster) {
@@ -75,13 +82,13 @@ func TestUsersLeaveFailingCodeDespiteAnotherService(t *testing.T) {
 				rec := w.runForDuration(3*time.Minute, func() {
 					tt.event(w)
 					<-time.After(time.Minute)
-					chat.wantCounts(t, map[string]int{wayBackProblem: 1})
+					chat.wantCounts(t, map[string]int{wayBackProblem: tt.problems})
 					isBroken.Store(true)
 					<-time.After(40 * time.Second)
 					wantText(t, w.formatPublishedStates(), ` 0:\d+ \w+:full$`)
 				})
 				wantText(t, w.formatPublishedStates(), tt.rules)
-				chat.wantCounts(t, map[string]int{wayBackProblem: 1, failedMove: 0})
+				chat.wantCounts(t, map[string]int{wayBackProblem: tt.problems, failedMove: 0})
 				if rec.State.Status != tt.want {
 					t.Errorf("got %+v, want %s", rec.State, tt.want)
 				}
