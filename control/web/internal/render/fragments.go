@@ -67,7 +67,7 @@ func (v *Views) renderRelease(k PageKey, c *state.Channel, s *state.Snapshot, op
 		// The countdown is a row of its own, so that it does not replace the buttons every second.
 		renderTable(v, "now", now, []*timeline.Timeline{t}, func(*timeline.Timeline) string { return "countdown" }),
 		v.renderFragment("times", totalTimes(c.Release)),
-		v.renderFragment("versions", NewServicesView(c.Doc.Name, releasedServices(c))),
+		v.renderServices(NewServicesView(c.Doc.Name, releasedServices(c))),
 		v.renderFragment("differences", append(configDifferences(c), codeDifferences(c)...)),
 		v.renderFragment("steps", newPhaseViews(t)),
 		v.renderFragment("compare", v.newCompareView(c, k.Service)),

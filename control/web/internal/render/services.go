@@ -3,23 +3,42 @@ package render
 import (
 	"slices"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/control/timeline"
 	"github.com/bluegreen-go/bluegreen/control/view"
+	"github.com/bluegreen-go/bluegreen/control/web/internal/live"
 	"github.com/bluegreen-go/bluegreen/control/web/internal/state"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 // ServicesView is the data of the table of what a release does to each service.
 type ServicesView struct {
-	timeline.Services
-	Channel     string
+	Rows        []serviceRow
+	Unchanged   []string
+	Advice      message.Message
 	HasVerdicts bool
+}
+
+type serviceRow struct {
+	timeline.Service
+	Channel     string
+	HasVerdicts bool // the table has their columns
 }
 
 // NewServicesView returns the table for a channel.
 func NewServicesView(channel string, services timeline.Services) ServicesView {
-	return ServicesView{services, channel, slices.ContainsFunc(services.Rows, func(s timeline.Service) bool { return s.Verdict != "" })}
+	out := ServicesView{Unchanged: services.Unchanged, Advice: services.Advice}
+	out.HasVerdicts = slices.ContainsFunc(services.Rows, func(s timeline.Service) bool { return s.Verdict != "" })
+	for _, s := range services.Rows {
+		out.Rows = append(out.Rows, serviceRow{s, channel, out.HasVerdicts})
+	}
+	return out
+}
+
+// renderServices renders each row by itself, so that new counts do not close the list of unchanged services.
+func (v *Views) renderServices(data ServicesView) live.Fragment {
+	return renderTable(v, "versions", data, data.Rows, func(r serviceRow) string { return rowID("version", r.Name) })
 }
 
 // releasedServices returns the table of the channel's release; zero if it has none.

@@ -16,7 +16,7 @@ func TestAllBranchesOfTemplatesFitTheirData(t *testing.T) {
 	}
 	templatetest.Check(t, views["en"].Templates, map[string]any{
 		"problem": "", "abort": summaryView{}, "now": tableData[summaryView]{}, "now-row": &timeline.Timeline{}, "times": &run.StepTime{}, "differences": []store.Difference{},
-		"versions": ServicesView{}, "steps": []phaseView{}, "compare": compareView{}, "gates": gatesView{}, "converged": convergenceView{}, "calls": callsView{}, "log": []timeline.Event{},
+		"versions": tableData[ServicesView]{}, "versions-row": serviceRow{}, "steps": []phaseView{}, "compare": compareView{}, "gates": gatesView{}, "converged": convergenceView{}, "calls": callsView{}, "log": []timeline.Event{},
 		"board": tableData[boardView]{}, "board-row": boardRow{}, "channels": tableData[channelsView]{}, "channels-row": channelRow{},
 		"messages": tableData[sourceView]{}, "messages-row": subscriptionRow{}, "jobs": tableData[sourceView]{}, "jobs-row": jobRow{},
 	})
