@@ -102,9 +102,9 @@ func (r *Runner) refuseDrift(ctx context.Context, rec *record.Record, st *store.
 	if len(found) == 0 || r.store.Configs(rec.Channel).IsForced() {
 		return nil
 	}
-	byPlan := "to choose the versions yourself, apply a plan with deploy.versions"
+	byPlan := "to choose the versions yourself, apply a new plan"
 	if fields := rec.WayBack(); fields != "" {
-		byPlan += "; those from before the release are " + fields
+		byPlan += "; start from " + fields
 	}
 	return fmt.Errorf("%s: %w: channel %s has changed since release %s, so nothing was rolled back:\n  %s\n%s\nto deploy the old versions of the services in the channel anyway, run \"bluegreen rollback %[3]s --force\"",
 		Rollback, ErrIllegal, rec.Channel, rec.Release(), strings.Join(found, "\n  "), byPlan)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/control/timeline"
+	"github.com/bluegreen-go/bluegreen/internal/inventory"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -20,6 +21,7 @@ import (
 type train struct {
 	*testCluster
 	calls []string
+	parts map[string]inventory.Inventory // by "SERVICE VERSION"
 }
 
 // neverStarts is a version whose process does not come up.
@@ -69,7 +71,9 @@ func (w *train) restart(service string, color sdk.Color, version string) {
 		delete(w.clients, key)
 	}
 	if version != neverStarts {
+		parts := w.parts[service+" "+version]
 		w.startProcess(service, color, version)
+		w.clients[key].AddPart(inventory.Section, sdk.SectionFunc(func() any { return parts }))
 	}
 }
 
@@ -290,6 +294,45 @@ func TestRestartOfAnUnchangedServiceFailsNoHold(t *testing.T) {
 				w.restart(service, sdk.Green, "v1")
 			})
 			w.runExpectingStatus(want, WithDeployer(w))
+		})
+	}
+}
+
+func TestNewCodeThatNeedsALeavingServiceIsNamed(t *testing.T) {
+	for _, tt := range []struct {
+		reference string
+		status    Status
+		want      string
+	}{
+		{"shop.Refunds", Failed, "removed interface shop.Refunds: only the replaced release had it, and the new code of order refers to it"},
+		{"shop.Payments", Waiting, "removed method shop.Payments.Split (only the replaced release had it; order may call it)"},
+	} {
+		withTrain(t, func(t *testing.T, w *train) {
+			w.parts = map[string]inventory.Inventory{
+				"payment v1": {Interfaces: map[string][]string{"shop.Payments": {"Pay"}}},
+				"payment v2": {Interfaces: map[string][]string{"shop.Payments": {"Pay", "Split"}, "shop.Refunds": {"Refund"}}},
+				"order v2":   {References: []string{tt.reference}},
+			}
+			w.patch("payment", "v1")
+			w.apply(versionsPlan("r1", "order: v2, payment: v2"), Waiting)
+			if got := w.apply(versionsPlan("r1", "order: v2"), tt.status).Facts.Differences; len(got) != 1 || !strings.Contains(got[0].String(), tt.want) {
+				t.Errorf("got %v, want %q", got, tt.want)
+			}
+		})
+	}
+}
+
+func TestDeadServiceIsMendedOnlyByAnotherVersion(t *testing.T) {
+	for version, isMended := range map[string]bool{"v1": false, "v2": true} {
+		withTrain(t, func(t *testing.T, w *train) {
+			w.release("r1", "order: v2")
+			w.patch("search", neverStarts)
+			rec, err := w.newRunner().Begin(t.Context(), versionsPlan("r2", "order: v3, search: "+version))
+			if err != nil || rec.Code.Blue.IsRejected != isMended {
+				t.Fatalf("search %s: got %v, %+v", version, err, rec)
+			}
+			w.runExpectingStatus(Waiting, WithDeployer(w))
+			w.wantCalls(map[bool]string{false: "blue order=v3", true: "blue order=v3 search=v2"}[isMended])
 		})
 	}
 }

@@ -24,6 +24,7 @@ var (
 	noteReplaces    = message.Declare("timeline.service.replaces", "instead of %s")
 	notePatched     = message.Declare("timeline.service.patched", "changed outside the release")
 	noteUnchanged   = message.Declare("timeline.service.unchanged", "unchanged")
+	notePassesOn    = message.Declare("timeline.service.passes-on", "passes a fault on")
 	noteByScript    = message.Declare("timeline.service.by-script", "the deployment selects the version")
 	noteNotStarted  = message.Declare("timeline.service.not-started", "has not started on %s")
 	adviceLeave     = message.Declare("timeline.service.advice", "to continue without %s, remove its entry from deploy.versions and run apply --replace; for a fix, change the entry")
@@ -39,13 +40,16 @@ func (a *account) services(health *gate.Health, users timeline.Users) (table tim
 		late = lateServices(&rec, a.Reports)
 	}
 	results := rec.Results(health)
+	// Two colours that fail alike pass their comparison, and a rollback or a witness outdates good news.
+	hasNoVerdict := health == nil && rec.LastVerdict() == ""
+	isInDoubt := users.Suffer() || hasNoVerdict || rec.State.IsRollback()
 	for _, name := range rec.KnownServices() {
 		row := describeService(&rec, name, results[name])
 		if slices.Contains(late, name) {
 			row.IsInTrouble = true
 			row.NoteText = noteNotStarted.New(message.Color(rec.Step().Color))
 		}
-		if row.Verdict == gate.Healthy && users.Suffer() { // two colours that fail alike pass their comparison
+		if row.Verdict == gate.Healthy && isInDoubt {
 			row.Verdict = gate.Undecided
 		}
 		if row.Note = row.NoteText.String(); row.IsChanged || row.Note != "" {
@@ -100,6 +104,9 @@ func describeService(rec *record.Record, name string, result record.Result) time
 		row.NoteText = noteReplaces.New(replaced)
 	case !c.IsChanged && row.IsInTrouble:
 		row.NoteText = noteUnchanged.New()
+	}
+	if result.IsPassedOn {
+		row.NoteText = message.Join(row.NoteText, notePassesOn.New())
 	}
 	return row
 }

@@ -118,8 +118,12 @@ func (r Reader) RecordDownServices(ctx context.Context, rec, last *record.Record
 	}
 	down := map[string]string{}
 	count := map[sdk.Color]int{}
+	mendsAny := false
 	for _, o := range outages {
-		if o.runsOnOtherColor && !rec.DeploysService(o.service) {
+		keepsVersion := o.version != "" && o.version == rec.ParsedPlan().Deploy.Versions[o.service] // the old versions are not recorded yet
+		isMended := rec.DeploysService(o.service) && !keepsVersion
+		mendsAny = mendsAny || isMended
+		if o.runsOnOtherColor && !isMended {
 			continue // the release would drain its last processes
 		}
 		down[o.service] = o.version
@@ -133,7 +137,7 @@ func (r Reader) RecordDownServices(ctx context.Context, rec, last *record.Record
 		rec.BeginWith(second) // the colour that still serves must not be drained first
 	}
 	rec.Facts.Down = down
-	if rec.MendsOutage() {
+	if mendsAny {
 		rec.Reject(rec.First())
 	}
 	return nil

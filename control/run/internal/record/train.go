@@ -54,6 +54,8 @@ type Result struct {
 	Failed  int64      `yaml:"failed,omitempty"`
 	// IsCause means that the first finding of the verdict is about this service.
 	IsCause bool `yaml:"cause,omitempty"`
+	// IsPassedOn means that the service only calls another one with the fault.
+	IsPassedOn bool `yaml:"passedOn,omitempty"`
 }
 
 // Results returns the result of each service: that of a verdict on the new code, or else the stored one. h may be nil.
@@ -62,8 +64,10 @@ func (r *Record) Results(h *gate.Health) map[string]Result {
 		return r.train.Results
 	}
 	results := map[string]Result{}
+	_, callers := h.Others()
 	for service, state := range h.Services {
-		results[service] = Result{Verdict: state, IsCause: len(h.Findings) > 0 && h.Findings[0].Service == service}
+		isCause := len(h.Findings) > 0 && h.Findings[0].Service == service
+		results[service] = Result{Verdict: state, IsCause: isCause, IsPassedOn: slices.Contains(callers, service)}
 	}
 	for _, o := range h.Operations {
 		if sum, isMember := results[o.Service]; isMember {
@@ -121,7 +125,8 @@ func (r *Record) RecordStrayVersions(st *store.Status) {
 	code := r.Code.Of(r.First())
 	running := r.ServiceVersions(st, r.First())
 	for _, service := range Without(slices.Sorted(maps.Keys(r.plan.Deploy.Versions)), code.Unknown) {
-		if c := r.ChangeOf(service); !c.IsChanged && running[service] != c.To {
+		c := r.ChangeOf(service)
+		if version, isUp := running[service]; isUp && !c.IsChanged && version != c.To {
 			code.Unknown = append(slices.Clip(code.Unknown), service)
 		}
 	}
