@@ -32,6 +32,9 @@ type machine struct {
 	env      []string
 
 	servers *os.Process // nil if the rows share the servers
+	// isCrowded gives the services a lower priority. Otherwise the servers would get as little CPU time as one of
+	// dozens of their clients, and would stop answering.
+	isCrowded bool
 }
 
 func newMachine(t *testing.T, programs string) *machine {

@@ -69,7 +69,7 @@ func RunWithLogins(t *testing.T, servers Servers, logins *Logins, rows []Row) {
 				m.createUsers(logins, row.Chain)
 			}
 			m.must(os.Symlink(filepath.Join(root, "examples/pipeline"), m.path("pipeline")))
-			if len(row.Chain) >= trainSize {
+			if m.isCrowded = len(row.Chain) >= trainSize; m.isCrowded {
 				row.Chain = m.withSmallerPrograms(root, row.Chain)
 			}
 			j := begin(m, servers, row.Chain)

@@ -146,6 +146,10 @@ func (u *unit) runOnce(ctx context.Context, version string) {
 		wrapper := onHost(ctx, u.host, cmd.Path)
 		cmd.Path, cmd.Args = wrapper.Path, wrapper.Args
 	}
+	if m.isCrowded {
+		wrapper := exec.CommandContext(ctx, "nice", append([]string{"-n", "10"}, cmd.Args...)...)
+		cmd.Path, cmd.Args = wrapper.Path, wrapper.Args
+	}
 	cmd.Env = append(cmd.Env, roleVariable(role), versionPrefix+version, "BLUE_GREEN_COLOR="+u.color, "BLUE_GREEN_SERVICE="+role.Name,
 		"LISTEN="+u.address, "NAME="+role.Name+"/"+version, "BLUE_GREEN_INTENDED="+role.Intends)
 	cmd.Cancel = func() error {
