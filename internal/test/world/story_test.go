@@ -9,12 +9,13 @@ import (
 func TestTextRepeatsEachDrawnStory(t *testing.T) {
 	undrawn := eventKinds()
 	for seed := range uint64(1000) {
-		want := Draw(seed)
-		if got, err := Parse(want.String()); err != nil || !reflect.DeepEqual(got, want) {
-			t.Fatalf("seed %d: got %v, %v; want %v", seed, got, err, want)
-		}
-		for _, e := range want.Events {
-			delete(undrawn, e.Kind)
+		for _, want := range []Story{Draw(seed), DrawTrain(seed)} {
+			if got, err := Parse(want.String()); err != nil || !reflect.DeepEqual(got, want) {
+				t.Fatalf("seed %d: got %v, %v; want %v", seed, got, err, want)
+			}
+			for _, e := range want.Events {
+				delete(undrawn, e.Kind)
+			}
 		}
 	}
 	if len(undrawn) > 0 {

@@ -1,12 +1,10 @@
 package stories
 
 import (
-	"reflect"
 	"regexp"
 	"testing"
 
 	"github.com/bluegreen-go/bluegreen/control/run"
-	"github.com/bluegreen-go/bluegreen/internal/test/world"
 )
 
 func TestReleaseNights(t *testing.T) {
@@ -29,13 +27,5 @@ func TestReleaseNights(t *testing.T) {
 				t.Errorf("got %d failed requests, of which only %d have met bad code", r.Failed, r.Harmed)
 			}
 		})
-	}
-}
-
-func TestDrawnTrainsCanBeRepeated(t *testing.T) {
-	for seed := range uint64(200) {
-		if s := world.DrawTrain(seed); !reflect.DeepEqual(parse(t, s.String()), s) {
-			t.Errorf("seed %d: the text %q is another story", seed, s)
-		}
 	}
 }
