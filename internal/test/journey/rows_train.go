@@ -74,10 +74,11 @@ func (c combination) hasServed(r request) bool {
 func (j *Journey) applyVersions(release string, listed, result combination, verify string) *Command {
 	plan := fmt.Sprintf("apiVersion: bluegreen/v1\nchannel: %s\nrelease: %s\nfirst: blue\nramp: {startRate: 1, steps: [50], hold: 10s}\nverify: %s\n", channel, release, verify)
 	plan += "messages: {ramp: true, migrate: true}\njobs: {ramp: true}\ndeploy:\n  command: ./deploy.sh\n  versions:\n"
+	var entries strings.Builder
 	for _, service := range slices.Sorted(maps.Keys(listed)) {
-		plan += fmt.Sprintf("    %s: %s\n", service, listed[service])
+		fmt.Fprintf(&entries, "    %s: %s\n", service, listed[service])
 	}
-	j.write("release.yaml", plan)
+	j.write("release.yaml", plan+entries.String())
 	j.combinations = append(j.combinations, result)
 	j.Do("plan", "release.yaml")
 	return j.Start("apply", "release.yaml", "--replace", "--fail-fast")

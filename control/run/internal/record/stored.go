@@ -222,16 +222,17 @@ func withoutFields(text string, paths [][]string) (shorter string, found bool) {
 
 // removeField removes the field at a path, and reports whether it has found one. It looks into each item of a list.
 func removeField(n *yaml.Node, path []string) (found bool) {
+	name, rest := path[0], path[1:]
 	for i, child := range n.Content {
 		switch isKey := i%2 == 0; {
 		case n.Kind != yaml.MappingNode:
 			found = removeField(child, path) || found
 		case isKey && child.Value == "<<":
 			found = removeField(n.Content[i+1], path) || found
-		case !isKey || child.Value != path[0]:
+		case !isKey || child.Value != name:
 			continue
-		case len(path) > 1:
-			return removeField(n.Content[i+1], path[1:]) || found
+		case len(rest) > 0:
+			return removeField(n.Content[i+1], rest) || found
 		default:
 			n.Content = slices.Delete(n.Content, i, i+2)
 			return true
