@@ -222,6 +222,9 @@ func withoutFields(text string, paths [][]string) (shorter string, found bool) {
 
 // removeField removes the field at a path, and reports whether it has found one. It looks into each item of a list.
 func removeField(n *yaml.Node, path []string) (found bool) {
+	if len(path) == 0 {
+		return false
+	}
 	name, rest := path[0], path[1:]
 	for i, child := range n.Content {
 		switch isKey := i%2 == 0; {
