@@ -164,7 +164,10 @@ func (r *Runner) Replace(ctx context.Context, text, stage string) (*Record, erro
 		return nil, err
 	}
 	if b.previousRelease.State.Status != Aborted && !b.previousRelease.HasPassedVerification() {
-		if _, err := r.Abort(ctx, b.record.Channel, "replaced by release "+b.record.Release()); err != nil {
+		now, err := r.Abort(ctx, b.record.Channel, "replaced by release "+b.record.Release())
+		hasMovedOn := now != nil && now.Revision != b.previousRelease.Revision // for example, its runner has ended the abort
+		isOutdated := hasMovedOn && errors.Is(err, ErrIllegal)
+		if err != nil && !isOutdated {
 			return nil, err
 		}
 		return r.Replace(ctx, text, stage)

@@ -1,11 +1,14 @@
 package run
 
 import (
+	"context"
 	"errors"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -72,6 +75,29 @@ func TestGivingUpAHotfixRestoresTheOldCode(t *testing.T) {
 		w.submitAndRun(Abort, Aborted)
 		if w.submitAndRun(GiveUp, GivenUp); w.formatVersions() != allOldVersions {
 			t.Errorf("running %s", w.formatVersions())
+		}
+	})
+}
+
+// interruptedBackend calls a function before it reads the reports.
+type interruptedBackend struct {
+	*fakeBackend
+	interrupt func()
+}
+
+func (b interruptedBackend) Agents(ctx context.Context) ([]sdk.Report, error) {
+	b.interrupt()
+	return b.fakeBackend.Agents(ctx)
+}
+
+func TestReplacementFollowsAnAbortThatEndsMeanwhile(t *testing.T) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
+		w.beginAndRun(quickPlan+"verify: {manual: true}\n", Waiting)
+		_, _ = w.newRunner().Submit(t.Context(), "checkout", Abort, "")
+		endAbort := sync.OnceFunc(func() { w.runExpectingStatus(Aborted) })
+		runner := NewRunner(store.New(interruptedBackend{w.backend, endAbort}))
+		if rec, err := runner.Replace(t.Context(), withReleaseName(quickPlan, "fix"), ""); err != nil || rec.Replaces == nil {
+			t.Errorf("got %v, want the replacement", err)
 		}
 	})
 }
