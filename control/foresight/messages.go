@@ -17,7 +17,7 @@ var (
 	riskWarmUpTooLong              = message.Declare("risk.warm-up-too-long", "the warm-up of %s is not shorter than the timeout of %s: every deployment will fail")
 	riskNoRestartableProcess       = message.Declare("risk.nothing-to-restart", "service %s has %d %s processes, and %s must stay alive, so no process can be restarted")
 	riskBatchesTooSlow             = message.Declare("risk.batches-too-slow", "%d batches of %s need at least %s to warm up, but the timeout is %s: the deployment will fail")
-	riskMinimumWeight              = message.Declare("risk.minimum-weight", "callers without the SDK that use only instance weights send up to %s of their calls to %s while it is open with a share of 0, because the lowest weight is 1 out of 100")
+	riskMinimumWeight              = message.Declare("risk.minimum-weight", "if there are callers without the SDK that use only instance weights, they send up to %s of their calls to %s while it is open with a share of 0, because the lowest weight is 1 out of 100")
 	riskRoundedWeights             = message.Declare("risk.rounded-weights", "weights are rounded to whole numbers up to 100, so callers without the SDK send a different share: %s")
 	riskRoundedWeightAtStep        = message.Declare("risk.rounded-weight-at-step", "%s instead of %s at step \"share blue=%d green=%d\"")
 	riskStartBelowWeights          = message.Declare("risk.start-below-weights", "the ramp begins with 1 in %d requests, but callers without the SDK and proxies that follow instance weights send at least 1 in 101")

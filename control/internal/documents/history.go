@@ -72,7 +72,8 @@ func LoadHistory(ctx context.Context, load func(context.Context, string) (string
 func readHistory(channel, text string) (history, error) {
 	h := history{APIVersion: sdk.APIVersion, Channel: channel}
 	if err := yaml.Unmarshal([]byte(text), &h); err != nil {
-		return h, fmt.Errorf("failed to read the history of channel %s: %w: %w", channel, ErrDamagedHistory, err)
+		return h, fmt.Errorf("failed to read the history of channel %s: %w: %w; restore %s in the Nacos console, or delete it to begin a new history",
+			channel, ErrDamagedHistory, err, HistoryPrefix+channel)
 	}
 	return h, nil
 }

@@ -16,7 +16,7 @@ var (
 	msgSeenEarlier                  = message.Declare("blocker.seen-earlier", "last seen earlier in this release")
 	msgLastSeen                     = message.Declare("blocker.last-seen", "last seen %s UTC")
 	msgStateUnknown                 = message.Declare("blocker.unknown-until-dead", "the state of the process is unknown until an operator declares it dead")
-	msgUnknownChannel               = message.Declare("blocker.unknown-channel", "does not know the channel")
+	msgUnknownChannel               = message.Declare("blocker.unknown-channel", "does not know the channel yet")
 	msgDocumentDiffers              = message.Declare("blocker.other-document", "has rules with hash %s instead of %s")
 	msgAtRevision                   = message.Declare("blocker.at-revision", "at revision %d")
 	msgNotConverged                 = message.Declare("blocker.not-converged", "has not converged; the source of its rules is %s")

@@ -176,7 +176,7 @@ func writeColors(out io.Writer, st *store.Status, isShort bool) {
 		}
 		versions := "see above"
 		if !isShort {
-			versions = printer.DashIfEmpty(view.Versions(st.Processes, c))
+			versions = summarizeVersions(st.Processes, c)
 		}
 		rows = append(rows, []string{c.String(), share, ch.StageOf(c).String(), fmt.Sprint(n), versions, fmt.Sprint(inFlight), certificateState(st, c)})
 	}
@@ -186,6 +186,21 @@ func writeColors(out io.Writer, st *store.Status, isShort bool) {
 			printer.WriteCertificate(out, c, false)
 		}
 	}
+}
+
+// summarizeVersions counts the versions of a colour. More than an old and a new one say nothing without their
+// services, so it then refers to the table of processes.
+func summarizeVersions(processes []store.Process, color sdk.Color) string {
+	versions := map[string]bool{}
+	for _, p := range processes {
+		if p.Color == color {
+			versions[p.Version] = true
+		}
+	}
+	if len(versions) > 2 {
+		return "see below"
+	}
+	return printer.DashIfEmpty(view.Versions(processes, color))
 }
 
 func certificateState(st *store.Status, color sdk.Color) string {

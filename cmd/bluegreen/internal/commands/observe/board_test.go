@@ -6,6 +6,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/internal/test/leakcheck"
+	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 func TestMain(m *testing.M) { leakcheck.Main(m) }
@@ -21,6 +22,18 @@ func TestShortBoardListsOnlyProcessesWithAProblem(t *testing.T) {
 		writeProcesses(&out, st, isShort)
 		if got := out.String(); strings.Count(got, "order") != rows || strings.Contains(got, "58 processes without a problem") != isShort {
 			t.Errorf("got\n%s\nwant %d rows, and the number of the others", got, rows)
+		}
+	}
+}
+
+func TestManyVersionsAreShownOnlyWithTheirServices(t *testing.T) {
+	for versions, want := range map[string]string{"": "-", "v1 v2 v2": "v1 ×1, v2 ×2", "2.4.0 1.9 8b2e4d0": "see below"} {
+		processes := []store.Process{{Color: sdk.Green, Version: "v0"}}
+		for version := range strings.FieldsSeq(versions) {
+			processes = append(processes, store.Process{Color: sdk.Blue, Version: version})
+		}
+		if got := summarizeVersions(processes, sdk.Blue); got != want {
+			t.Errorf("%q: got %q, want %q", versions, got, want)
 		}
 	}
 }
