@@ -132,7 +132,7 @@ func markConverged(rep *sdk.Report, ch *sdk.Channel, text string, index int64) {
 
 // executeDryRun calls f with a store that writes to memory, and prints the documents that f has written.
 func (c *Client) executeDryRun(conn *connect.Connection, opts []store.Option, f func(*store.Store, *connect.Connection) error) error {
-	backend := &dryRunBackend{Backend: conn.Backend, docs: map[string]string{}}
+	backend := newDryRunBackend(conn)
 	restore := c.Out.DiscardResults() // they describe work that was not done
 	opts = append(opts, store.WithObserver(c.logDryRunEvent),
 		// Report each wait that would block now, and continue as if it had passed.
@@ -151,6 +151,13 @@ func (c *Client) executeDryRun(conn *connect.Connection, opts []store.Option, f 
 		c.Out.Printf("nothing would be written\n")
 	}
 	return err
+}
+
+// NewScratchStore returns a store that reads Nacos, and keeps all writes in memory.
+func NewScratchStore(conn *connect.Connection) *store.Store { return store.New(newDryRunBackend(conn)) }
+
+func newDryRunBackend(conn *connect.Connection) *dryRunBackend {
+	return &dryRunBackend{Backend: conn.Backend, docs: map[string]string{}}
 }
 
 // logDryRunEvent prints the events that describe the present state: warnings, and waits that would

@@ -37,6 +37,8 @@ type previewResult struct {
 	Forecast      *foresight.Forecast  `json:"forecast"`
 	Config        []configfile.Preview `json:"config,omitempty"`
 	OfflineReason string               `json:"unknown,omitempty"` // why the processes were not read
+
+	unchanged error // why apply would release nothing
 }
 
 func newPlanCommand(g *session.Globals) *cobra.Command {
@@ -109,16 +111,30 @@ func previewPlan(ctx context.Context, client *session.Client, stage *input.Stage
 		result.Services = f.Timeline.Services
 		return result, nil
 	}
-	err = client.WithStore(ctx, func(s *store.Store, _ *connect.Connection) (err error) {
+	err = client.WithStore(ctx, func(s *store.Store, conn *connect.Connection) (err error) {
 		releases := run.NewRunner(s, client.ConfigFilesOption(stage.ConfigFiles))
 		if result.Services, err = releases.PreviewServices(ctx, stage.PlanText, stage.Stage); err != nil {
 			return err
 		}
 		f.Risks = append(f.Risks, findUsedName(ctx, releases, stage)...)
+		if !slices.ContainsFunc(result.Services.Rows, func(s timeline.Service) bool { return s.IsChanged }) {
+			result.unchanged = checkChanges(ctx, client, conn, stage)
+		}
 		result.Config, err = configfile.NewPreviews(ctx, releases, p)
 		return err
 	})
 	return result, err
+}
+
+// checkChanges returns the error with which apply would say that there is nothing to release, or nil.
+func checkChanges(ctx context.Context, client *session.Client, conn *connect.Connection, stage *input.Stage) error {
+	ctx, cancel := context.WithTimeout(ctx, previewTimeout)
+	defer cancel()
+	releases := run.NewRunner(session.NewScratchStore(conn), client.ConfigFilesOption(stage.ConfigFiles))
+	if _, err := releases.BeginStage(ctx, stage.PlanText, stage.Stage); errors.Is(err, run.ErrUnchanged) {
+		return err
+	}
+	return nil
 }
 
 // findUsedName returns a risk if apply would refuse the plan, because the completed release has its name.
@@ -177,6 +193,10 @@ func printForecast(out *printer.Printer, result previewResult) {
 	}
 	if printer.WriteServices(out.Stdout, result.Services); len(result.Services.Rows) > 0 {
 		out.Printf("\n")
+	}
+	if result.unchanged != nil {
+		out.Printf("%v\n", result.unchanged)
+		return
 	}
 	printSteps(out, p, f)
 	printStepConditions(out, f)
