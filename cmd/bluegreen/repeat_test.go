@@ -33,7 +33,7 @@ func TestJobsAreCancelledRepeatedAndOvertaken(t *testing.T) {
 		d.mustRun("channel create checkout --services order,payment")
 		first, second := writeVersionPlan(t, "r1", "v2", ""), writeVersionPlan(t, "r2", "v3", "")
 		checkContainsAll(t, d.applyAndCancel(first), "risk: ramp.steps: the ramp has no steps", "deploy to blue by hand (30s)\n    next: bluegreen promote checkout",
-			"blue is drained, green has 100% on the old code", "nothing watches", "follow it with: bluegreen run checkout")
+			"blue is drained, green has 100% on the old code", "nothing watches", "follow it with: bluegreen run checkout", "in another terminal")
 		d.expectExit("apply --wait 1h "+writeVersionPlan(t, "r1", "v3", ""), exit.Refused, `deploy.version is "v2", and this plan has "v3"`, "new name")
 		d.run("promote checkout")
 		checkContainsAll(t, d.applyAndCancel(writeVersionPlan(t, "r1", "v2", "note: edited\n")), "warning: the plan was edited",
@@ -62,6 +62,19 @@ func TestJobsAreCancelledRepeatedAndOvertaken(t *testing.T) {
 	})
 }
 
+func TestPlanForecastsOnlyAReleaseThatChangesSomething(t *testing.T) {
+	withCLI(t, func(t *testing.T, d *testCLI) {
+		<-time.After(time.Minute)
+		d.mustRun("channel create checkout --services order,payment")
+		for version, isChange := range map[string]bool{"v1": false, "v2": true} {
+			out := d.mustRun("plan " + writePlanFile(t, "apiVersion: bluegreen/v1\nchannel: checkout\nfirst: blue\nrelease: r1\ndeploy: {manual: true, versions: {order: "+version+"}}\n"))
+			if strings.Contains(out, "duration:") != isChange || strings.Contains(out, "nothing to release") == isChange {
+				t.Errorf("order %s: got\n%s\nwant a forecast: %v", version, out, isChange)
+			}
+		}
+	})
+}
+
 func TestPipelineLeavesOtherStopsToAnOperator(t *testing.T) {
 	withCLI(t, func(t *testing.T, d *testCLI) {
 		<-time.After(time.Minute)
@@ -69,7 +82,7 @@ func TestPipelineLeavesOtherStopsToAnOperator(t *testing.T) {
 		d.expectExit("rollback checkout r1 --if-faulty", exit.OK, "nothing was changed")
 		d.applyAndCancel(writeVersionPlan(t, "r1", "v2", ""))
 		d.expectExit("rollback checkout r0 --if-faulty", exit.OK, "r0 is not its last release")
-		d.mustRun("abort checkout")
+		d.expectExit("abort checkout", exit.OK, "apply --replace")
 		d.expectExit("rollback checkout r1 --if-faulty", exit.OK, "no abort by a gate and no failed deployment")
 		d.expectExit("status checkout", exit.NeedsOperator, "r1 is aborted")
 	})

@@ -14,6 +14,9 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/view"
 )
 
+// LastChance completes [run.LastChance], because the acceptance itself may still wait for an operator.
+const LastChance = run.LastChance + " once the new code is accepted"
+
 // FormatCommandList lists the commands that an operator can give to a release.
 func FormatCommandList(legal []run.Input) string {
 	var words []string
@@ -64,12 +67,20 @@ func WriteSummary(out io.Writer, b *view.Board) {
 		fmt.Fprintln(out, o)
 	}
 	if rec.IsLastChanceToAbort() {
-		fmt.Fprintln(out, run.LastChance)
+		fmt.Fprintln(out, LastChance)
 	}
 	if t.Next.Command == "" || rec.ParsedPlan().Deploy.Controller != nil { // otherwise the next action covers it
 		WriteFact(out, "problem", b.Unattended)
 	}
 	WriteNext(out, rec.Channel, t)
+	WriteFixHint(out, rec)
+}
+
+// WriteFixHint writes how to release a fix after an abort. The controller needs no command for that.
+func WriteFixHint(out io.Writer, rec *run.Record) {
+	if rec.State.Status == run.Aborted && rec.ParsedPlan().Deploy.Controller == nil {
+		WriteFact(out, "to release a fix", "bluegreen apply --replace FILE")
+	}
 }
 
 // WriteCause writes the worst operation of a release that has stopped, and some of its requests.

@@ -54,7 +54,7 @@ func (l *eventLog) logChange(c run.Change) (isNew bool) {
 		return false
 	}
 	if c.IsLastChanceToAbort && !l.isLastChance {
-		l.writeLine(c.At, timeline.Runner, run.LastChance)
+		l.writeLine(c.At, timeline.Runner, printer.LastChance)
 	}
 	l.lastSkippedRevision = c.Revision
 	l.isLastChance = c.IsLastChanceToAbort

@@ -85,6 +85,10 @@ func (r *runner) logAdvice(ctx context.Context, releases *run.Runner, channel st
 	printer.WriteCause(r.client.Out.Stderr, rec)
 	printer.WriteFact(r.client.Out.Stderr, "warning", rec.RemainingWorkText())
 	printer.WriteFact(r.client.Out.Stderr, "next", t.Next.Text(channel))
+	printer.WriteFixHint(r.client.Out.Stderr, rec)
+	if t.Next.Command != "" {
+		r.client.Out.Logf("this command keeps running; type the next one in another terminal\n")
+	}
 }
 
 // runToEnd runs the stored release of a channel, and prints the result. With --on-publish, the

@@ -183,8 +183,9 @@ func printReleaseState(out *printer.Printer, rec *run.Record) error {
 	t := rec.Timeline(timeline.Input{})
 	out.Printf("%s: release %s is %s\n", rec.Channel, rec.Release(), t.State)
 	printer.WriteFact(out.Stdout, "next", t.Next.Text(rec.Channel))
+	printer.WriteFixHint(out.Stdout, rec)
 	if rec.IsLastChanceToAbort() {
-		out.Printf("%s\n", run.LastChance)
+		out.Printf("%s\n", printer.LastChance)
 	}
 	return nil
 }
