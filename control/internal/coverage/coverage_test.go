@@ -129,6 +129,19 @@ func TestGapsRestOnEvidence(t *testing.T) {
 	}
 }
 
+func TestOlderWorkOfAnotherProcessHidesNoGap(t *testing.T) {
+	for start, want := range map[int64]int{8700: 1, 8850: 1, 8950: 0} {
+		s, other := newShop(), newShop().stock
+		fact(order, census.SentTopics)(s)
+		s.order.Identity.Start = time.Unix(start, 0)
+		edit(other, func(c *census.Census) { c.Work[1].Last = 8800 })
+		s.Reports = append(s.Reports, *other)
+		if got := Find(s.Input).Gaps; len(got) != want {
+			t.Errorf("messages at 8800 and 8900, producer started at %d: got %v, want %d gaps", start, got, want)
+		}
+	}
+}
+
 func TestLinesClaimOnlyWhatIsKnown(t *testing.T) {
 	section := func(name, text string) change { return func(s *shop) { set(s.stock, name, json.RawMessage(text)) } }
 	worker := section(inventory.Section, `{"interfaces": {"shop.Stock": null}, "groups": {"worker:mail": {}}}`)

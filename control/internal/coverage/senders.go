@@ -94,8 +94,13 @@ func (a *analysis) routingServices(w census.Work) []string {
 }
 
 // hasJustStarted reports whether the predecessor of a process may have sent work that the process has not sent yet.
+// That does not explain work that any process of the service has still received after the start.
 func (a *analysis) hasJustStarted(p *process, w census.Work) bool {
-	return p.Identity.Start.After(time.Unix(w.Last, 0)) && a.Now.Sub(p.Identity.Start) < census.Memory+census.Window
+	isLater := func(other census.Work) bool {
+		return other.Kind == w.Kind && other.Name == w.Name && !p.Identity.Start.After(time.Unix(other.Last, 0))
+	}
+	return a.Now.Sub(p.Identity.Start) < census.Memory+census.Window &&
+		!slices.ContainsFunc(a.own, func(receiver *process) bool { return slices.ContainsFunc(receiver.census.Work, isLater) })
 }
 
 // isHostWithoutCaller reports whether processes report from a host, and none of them belongs to the callers. A proxy on
