@@ -36,6 +36,7 @@ func (b dnsBuilder) Build(target resolver.Target, conn resolver.ClientConn, opts
 	}
 	b.process.dnsResolvers.Store(r, nil)
 	r.unsubscribe = b.process.client.Subscribe(r.followRules)
+	b.process.client.Recheck()
 	return r, nil
 }
 
@@ -202,6 +203,7 @@ type lookup struct {
 
 // UpdateState implements resolver.ClientConn.
 func (l *lookup) UpdateState(state resolver.State) error {
+	defer l.parent.process.client.Recheck() // another balancer would not trigger it
 	l.state.Store(&state)
 	return l.parent.update()
 }

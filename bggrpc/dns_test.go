@@ -3,13 +3,18 @@ package bggrpc
 import (
 	"context"
 	"net"
+	"net/url"
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 
 	"google.golang.org/grpc"
 	pb "google.golang.org/grpc/interop/grpc_testing"
+	"google.golang.org/grpc/resolver"
+	"google.golang.org/grpc/resolver/manual"
 
+	"github.com/bluegreen-go/bluegreen"
 	"github.com/bluegreen-go/bluegreen/internal/kubedns"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -67,6 +72,61 @@ func TestCallerByDNSNameWithOtherBalancerIsNamed(t *testing.T) {
 	gateway.awaitBlockers("api.shop.svc: the service config does not name the balancer bluegreen")
 	if got, _ := sdk.ReadSections[kubedns.Unrouted](new(blue.Client().State()), kubedns.UnroutedSection); len(got) != 1 || got[0].Name != "api" {
 		t.Errorf("got the report %+v, want the Service api", got)
+	}
+}
+
+// connWithOtherBalancer accepts addresses, and never makes a picker of this package.
+type connWithOtherBalancer struct{ resolver.ClientConn }
+
+func (connWithOtherBalancer) UpdateState(resolver.State) error { return nil }
+
+// slowBuilder returns when the process has finished all checks that were triggered so far.
+type slowBuilder struct{ resolver.Builder }
+
+func (b slowBuilder) Build(target resolver.Target, conn resolver.ClientConn, opts resolver.BuildOptions) (resolver.Resolver, error) {
+	defer synctest.Wait()
+	return b.Builder.Build(target, conn, opts)
+}
+
+func TestOtherBalancerBlocksWithoutDelay(t *testing.T) {
+	for name, isLate := range map[string]bool{"the address is known": false, "the lookup ends later": true} {
+		t.Run(name, func(t *testing.T) { synctest.Test(t, func(t *testing.T) { checkOtherBalancerBlocks(t, isLate) }) })
+	}
+}
+
+func checkOtherBalancerBlocks(t *testing.T, isLookupLate bool) {
+	source, err := sdk.NewMemorySource(&sdk.Channel{
+		APIVersion: sdk.APIVersion, Name: channel, Revision: 1, State: sdk.Active, Services: []string{"stock"},
+		Share: sdk.Both(1), Stage: sdk.Both(sdk.Full), WhenEmpty: sdk.UseOther,
+		DNS: []sdk.DNSName{{Name: "api", Namespace: "shop", Service: "stock", IP: "10.96.0.7", Ports: []int{80}}},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	app, err := bluegreen.Start("gateway", bluegreen.WithSource(source))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = app.Stop() }()
+	if synctest.Wait(); !app.Client().Converged(channel) {
+		t.Fatal("the process has not converged without a connection")
+	}
+
+	dns, found := manual.NewBuilderWithScheme("dns"), resolver.State{Addresses: []resolver.Address{{Addr: "10.96.0.7:80"}}}
+	if !isLookupLate {
+		dns.InitialState(found)
+	}
+	target := resolver.Target{URL: url.URL{Path: "/api.shop.svc:80"}}
+	r, err := dnsBuilder{slowBuilder{dns}, processOf(app)}.Build(target, connWithOtherBalancer{}, resolver.BuildOptions{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer r.Close()
+	if synctest.Wait(); isLookupLate {
+		dns.UpdateState(found)
+	}
+	if synctest.Wait(); app.Client().Converged(channel) {
+		t.Error("the process counts as converged, although its connection ignores the colours")
 	}
 }
 
