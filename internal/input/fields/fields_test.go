@@ -178,3 +178,9 @@ func TestLargeMapping(t *testing.T) {
 		t.Errorf("got %d entries and %v, want %d", len(got.M), problems, n)
 	}
 }
+
+func TestTypeIsInspectedOnce(t *testing.T) {
+	if n := testing.AllocsPerRun(1, func() { shapeOf(reflect.TypeFor[sampleDocument]()) }); n != 0 {
+		t.Errorf("got %v allocations for a known type, want 0", n)
+	}
+}

@@ -22,11 +22,8 @@ var errEmptyMapping = errors.New("has no entry: add one, or write {} if that is 
 
 // checkStruct checks a mapping with the fields of a struct as keys.
 func (w *validator) checkStruct(n *yaml.Node, t reflect.Type, at fieldPosition) {
-	known := listStructFields(t)
-	names := make([]string, len(known))
-	for i, f := range known {
-		names[i] = f.name
-	}
+	shape := shapeOf(t)
+	known, names := shape.fields, shape.fieldNames
 	if n.Kind == yaml.SequenceNode && isMergeList(n) {
 		for _, item := range n.Content {
 			w.checkNode(item, t, at)
@@ -48,7 +45,7 @@ func (w *validator) checkStruct(n *yaml.Node, t reflect.Type, at fieldPosition) 
 			w.checkNode(v, t, fieldPosition{path: at.path})
 			continue
 		}
-		f := slices.IndexFunc(known, func(f structField) bool { return f.name == key.Value })
+		f := slices.Index(names, key.Value)
 		if f < 0 {
 			if strange = i; w.mode.Strict || lacksSpaceAfterColon(key, v) {
 				w.addProblem(key, at.withField(key.Value, ""), newUnknownFieldError(n, i, names))
@@ -75,27 +72,6 @@ func (w *validator) checkStruct(n *yaml.Node, t reflect.Type, at fieldPosition) 
 // isMergeList reports whether n is a list of aliases, which is valid as the value of a merge key.
 func isMergeList(n *yaml.Node) bool {
 	return len(n.Content) > 0 && !slices.ContainsFunc(n.Content, func(item *yaml.Node) bool { return item.Kind != yaml.AliasNode })
-}
-
-type structField struct {
-	name     string
-	inputTag string
-	goType   reflect.Type
-}
-
-func listStructFields(t reflect.Type) []structField {
-	var all []structField
-	for f := range t.Fields() {
-		name, _, _ := strings.Cut(f.Tag.Get("yaml"), ",")
-		switch {
-		case name == "-" || !f.IsExported():
-			continue
-		case name == "":
-			name = strings.ToLower(f.Name)
-		}
-		all = append(all, structField{name, f.Tag.Get("input"), f.Type})
-	}
-	return all
 }
 
 // errUnknownField begins the error for a field that the Go type does not have.
@@ -163,9 +139,9 @@ func CountKnownFields(n *yaml.Node, t reflect.Type) (fit int) {
 	if n.Kind != yaml.MappingNode {
 		return 0
 	}
-	known := listStructFields(t)
+	names := shapeOf(t).fieldNames
 	for i := 0; i < len(n.Content); i += 2 {
-		if slices.ContainsFunc(known, func(f structField) bool { return f.name == n.Content[i].Value }) {
+		if slices.Contains(names, n.Content[i].Value) {
 			fit++
 		}
 	}

@@ -172,11 +172,6 @@ func (w *validator) addProblem(n *yaml.Node, at fieldPosition, err error) {
 	}
 }
 
-var (
-	textUnmarshalerType = reflect.TypeFor[interface{ UnmarshalText([]byte) error }]()
-	yamlUnmarshalerType = reflect.TypeFor[yaml.Unmarshaler]()
-)
-
 // checkNode checks a node. It also rewrites values that were typed by hand into the form that the
 // decoder expects.
 func (w *validator) checkNode(n *yaml.Node, t reflect.Type, at fieldPosition) {
@@ -200,11 +195,11 @@ func (w *validator) checkNode(n *yaml.Node, t reflect.Type, at fieldPosition) {
 		}
 		return // an empty value: the field keeps its default
 	}
-	pointer := reflect.PointerTo(t)
+	shape := shapeOf(t)
 	switch {
-	case pointer.Implements(yamlUnmarshalerType):
+	case shape.decodesYAML:
 		w.checkCustomType(n, t, at)
-	case pointer.Implements(textUnmarshalerType) || t.Kind() != reflect.Struct && t.Kind() != reflect.Map && t.Kind() != reflect.Slice:
+	case shape.decodesText || t.Kind() != reflect.Struct && t.Kind() != reflect.Map && t.Kind() != reflect.Slice:
 		w.checkScalar(n, t, at)
 	case t.Kind() == reflect.Struct:
 		w.checkStruct(n, t, at)

@@ -31,7 +31,7 @@ func (w *validator) checkScalar(n *yaml.Node, t reflect.Type, at fieldPosition) 
 		w.addProblem(n, at, &value.Error{Value: n.Value, Cause: "is binary", Want: "text"})
 		return
 	}
-	if w.mode.Typed && (t.Kind() != reflect.String || at.inputTag == "name" || reflect.PointerTo(t).Implements(textUnmarshalerType)) {
+	if w.mode.Typed && (t.Kind() != reflect.String || at.inputTag == "name" || shapeOf(t).decodesText) {
 		n.Value = strings.TrimSpace(n.Value)
 	}
 	var err error
@@ -42,7 +42,7 @@ func (w *validator) checkScalar(n *yaml.Node, t reflect.Type, at fieldPosition) 
 		err = w.checkDuration(n)
 	case t == timeType:
 		err = w.checkTime(n)
-	case reflect.PointerTo(t).Implements(textUnmarshalerType):
+	case shapeOf(t).decodesText:
 		err = n.Decode(reflect.New(t).Interface())
 	case t.Kind() == reflect.Bool:
 		err = w.checkBool(n)
