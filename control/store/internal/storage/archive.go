@@ -1,6 +1,8 @@
 package storage
 
 import (
+	"strconv"
+
 	"github.com/bluegreen-go/bluegreen/control/internal/documents"
 	"github.com/bluegreen-go/bluegreen/control/store/internal/transition"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -12,14 +14,14 @@ import (
 //   - all since the revision converged, which prove that a colour has served without a break;
 //   - all since the previous rules, for undo;
 //   - the first one of each phase of the current release, which show where the new code is.
-func selectArchivable(entries []documents.Entry, converged int64) (old []documents.Entry) {
+func selectArchivable(entries []documents.Entry, converged int64, parse func(documents.Entry) (*sdk.Channel, error)) (old []documents.Entry) {
 	if converged == 0 {
 		return nil
 	}
 	channels, releaseStart := make([]*sdk.Channel, len(entries)), 0
 	for i, e := range entries {
 		var err error
-		if channels[i], err = e.Channel(); err != nil {
+		if channels[i], err = parse(e); err != nil {
 			return nil // a newer version has written the entry, and may need it
 		}
 		if !channels[i].IsActive() {
@@ -54,4 +56,15 @@ type phase struct {
 
 func phaseOf(ch *sdk.Channel) phase {
 	return phase{ch.Gray(), ch.Stage.Blue == sdk.Out, ch.Stage.Green == sdk.Out, ch.Zero != nil}
+}
+
+// historyCache keeps parsed entries, because each publish looks at almost the same ones. All channels share
+// its [documents.MaxHistoryEntries] places, so it does not grow.
+type historyCache struct {
+	places documents.ParseCache[*sdk.Channel]
+}
+
+// parse is like [documents.Entry.Channel]. The caller must not change the result.
+func (c *historyCache) parse(e documents.Entry) (*sdk.Channel, error) {
+	return c.places.Parse(strconv.FormatInt(e.Revision%documents.MaxHistoryEntries, 10), e.Document, sdk.ParseChannel)
 }

@@ -33,6 +33,7 @@ func historyOf(t *testing.T, steps string) (entries []documents.Entry) {
 }
 
 func TestSelectArchivableKeepsWhatDecisionsNeed(t *testing.T) {
+	var cache historyCache // the cases have other documents under the same revisions
 	for _, tt := range []struct {
 		name, steps string
 		converged   int64
@@ -47,11 +48,26 @@ func TestSelectArchivableKeepsWhatDecisionsNeed(t *testing.T) {
 		{"between releases", "1234i", 4, nil},
 	} {
 		var got []int64
-		for _, e := range selectArchivable(historyOf(t, tt.steps), tt.converged) {
+		for _, e := range selectArchivable(historyOf(t, tt.steps), tt.converged, cache.parse) {
 			got = append(got, e.Revision)
 		}
 		if !slices.Equal(got, tt.want) {
 			t.Errorf("%s: got revisions %v, want %v", tt.name, got, tt.want)
 		}
+	}
+}
+
+func TestHistoryIsParsedOnce(t *testing.T) {
+	var cache historyCache
+	entries := historyOf(t, "i10oo0123")
+	allocations := testing.AllocsPerRun(1, func() {
+		for _, e := range entries {
+			if ch, err := cache.parse(e); err != nil || ch.Revision != e.Revision {
+				t.Fatalf("got %v and error %v, want revision %d", ch, err, e.Revision)
+			}
+		}
+	})
+	if int(allocations) > len(entries) {
+		t.Errorf("got %v allocations for %d known entries, want at most one each", allocations, len(entries))
 	}
 }

@@ -30,6 +30,7 @@ type Client struct {
 type sharedState struct {
 	documents   documents.SharedState
 	channels    documents.ParseCache[*sdk.Channel]
+	history     historyCache
 	goodbyes    roster.GoodbyeCache
 	rosterPages roster.PageCache
 	hooks       *hooks.State

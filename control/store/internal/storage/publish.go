@@ -42,7 +42,9 @@ func (s *Client) PublishAndArchive(ctx context.Context, ch *sdk.Channel, old, no
 		return doc, fmt.Errorf("channel %s: revision %d is published, but not in the index (run bluegreen repair): %w", ch.Name, ch.Revision, err)
 	}
 	entry := documents.Entry{Revision: doc.Revision, At: doc.Publish.At, By: doc.Publish.By, Note: doc.Publish.Note, Document: doc.Text}
-	selectOld := func(entries []documents.Entry) []documents.Entry { return selectArchivable(entries, converged) }
+	selectOld := func(entries []documents.Entry) []documents.Entry {
+		return selectArchivable(entries, converged, s.state.history.parse)
+	}
 	if err := s.Documents().AddAndArchive(ctx, doc.Name, entry, selectOld); err != nil {
 		s.Settings.Warn(ch.Name, "the revision could not be added to the history: "+err.Error())
 	}
