@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/gate"
@@ -51,7 +52,9 @@ func TestEveryVerdictHasTexts(t *testing.T) {
 	}
 }
 
-func TestUsersLineComesWithOnlyTheVerdictOfTheTimeline(t *testing.T) {
+func TestUsersLineComesWithOnlyTheVerdictOfTheTimeline(t *testing.T) { synctest.Test(t, testUsersLine) }
+
+func testUsersLine(t *testing.T) {
 	views, err := Load()
 	if err != nil {
 		t.Fatal(err)
