@@ -19,7 +19,6 @@ import (
 const (
 	firstRetryDelay = time.Second     // delay after the first failed read
 	maxRetryDelay   = 5 * time.Second // maximum delay after further failed reads
-
 )
 
 // Follower follows the newest document of a line and counts the units of this process. Its
@@ -109,9 +108,13 @@ func (f *Follower) Line() *Line {
 func (f *Follower) Loaded(ctx context.Context) error {
 	for f.chooser.Load() == nil {
 		f.mu.Lock()
+		isLoaded := f.chooser.Load() != nil // changed signals only what happens from now on
 		answered, changed, err := f.hasSourceAnswered, f.changed, errors.Join(f.problem, f.readErr)
 		f.mu.Unlock()
-		if answered && f.chooser.Load() == nil {
+		switch {
+		case isLoaded:
+			return nil
+		case answered:
 			return f.errorf("%w", err)
 		}
 		select {

@@ -381,6 +381,36 @@ func TestSwapWhileAUnitBegins(t *testing.T) {
 	})
 }
 
+// The first document may arrive while Loaded waits for the lock. The next signal comes only with the next poll.
+func TestLoadedSeesALineThatArrivesDuringItsCheck(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		f := &Follower{name: "spark", changed: make(chan struct{})}
+		result := make(chan error)
+		f.mu.Lock()
+		go func() { result <- f.Loaded(ctx) }()
+		for !isWaitingForLock("(*Follower).Loaded") { // synctest.Wait does not return while a goroutine waits for a lock
+			runtime.Gosched()
+		}
+		f.chooser.Store(&Chooser{})
+		f.hasSourceAnswered = true
+		f.mu.Unlock()
+		if err := <-result; err != nil {
+			t.Errorf("Loaded has missed the line: %v", err)
+		}
+	})
+}
+
+// isWaitingForLock reports whether a goroutine waits for a mutex inside the function.
+func isWaitingForLock(function string) bool {
+	stacks := make([]byte, 1<<20)
+	stacks = stacks[:runtime.Stack(stacks, true)]
+	return slices.ContainsFunc(strings.Split(string(stacks), "\n\n"), func(stack string) bool {
+		return strings.Contains(stack, "[sync.Mutex.Lock") && strings.Contains(stack, function)
+	})
+}
+
 // Concurrent readers always see one consistent line.
 func TestSwapsConcurrentSafe(t *testing.T) {
 	withTestProcess(t, func(t *testing.T, d *testProcess) {
