@@ -25,15 +25,24 @@ type contrast struct {
 
 // Contrast returns the strongest sign that a colour fares worse than the other one, among the subjects of a sample.
 // It uses the slots that end after a time. Without such a sign, the result is zero.
-func (c Counts) Contrast(color sdk.Color, after time.Time, subjects Sample, settings *plan.Health) (strongest finding.Finding) {
+//
+// The sign is certain only if the slots that begin after the last publish confirm it. Earlier slots have another
+// share, so an outage that ends or begins with the publish meets one colour more than the other.
+func (c Counts) Contrast(color sdk.Color, after, publishedAt time.Time, subjects Sample, settings *plan.Health) (strongest finding.Finding) {
+	first := outcome.SlotOf(after)
+	firstAtShare := max(first, outcome.SlotOf(publishedAt)+1)
 	for _, usual := range subjects {
 		s := c.series[usual.Subject]
 		if s == nil {
 			continue
 		}
 		for _, limit := range limitsOf(usual, settings) {
-			own, other := s.countSharedSlots(color, after, limit)
-			if evidence := stats.EvidenceOfWorse(own, other); evidence > strongest.Evidence {
+			own, other := s.countSharedSlots(color, first, limit)
+			evidence := stats.EvidenceOfWorse(own, other)
+			if evidence > stats.Suspicious && !stats.ConfirmsWorse(s.countSharedSlots(color, firstAtShare, limit)) {
+				evidence = stats.Suspicious
+			}
+			if evidence > strongest.Evidence {
 				strongest = usual.finding(color, own, after)
 				strongest.Symptom = symptomOf(limit)
 				strongest.Evidence = evidence
@@ -45,11 +54,11 @@ func (c Counts) Contrast(color sdk.Color, after time.Time, subjects Sample, sett
 }
 
 // countSharedSlots counts the bad requests of both colours, in the slots in which both have had requests.
-func (s *series) countSharedSlots(color sdk.Color, after time.Time, limit time.Duration) (ownSum, otherSum stats.Counts) {
+func (s *series) countSharedSlots(color sdk.Color, first outcome.Slot, limit time.Duration) (ownSum, otherSum stats.Counts) {
 	for slot, counts := range s.bySlot(color, !s.lacksOuter) {
 		own := countBad(counts, limit)
 		other := countBad(s.bySlot(color.Other(), !s.lacksOuter)[slot], limit)
-		if slot >= outcome.SlotOf(after) && min(own.Total, other.Total) > 0 {
+		if slot >= first && min(own.Total, other.Total) > 0 {
 			ownSum = ownSum.Plus(own)
 			otherSum = otherSum.Plus(other)
 		}

@@ -58,8 +58,8 @@ func wantText(t *testing.T, want string, values ...any) {
 func TestContrastUsesOnlySlotsThatBothColoursHave(t *testing.T) {
 	c := exactCounts(orders, []work{{9, 9}, {30, 40}, {7, 7}}, []work{{0, 9}, {1, 50}, {0, 0}})
 	since, usual := (presentSlot - 2).Time(), Level{Subject: orders}
-	wantText(t, "order: 30 of 40 requests failed on blue, 1 of 50 on green", c.Contrast(sdk.Blue, since, Sample{usual}, nil).Text)
-	wantText(t, "", c.Contrast(sdk.Green, since, Sample{usual}, nil).Text)
+	wantText(t, "order: 30 of 40 requests failed on blue, 1 of 50 on green", c.Contrast(sdk.Blue, since, since, Sample{usual}, nil).Text)
+	wantText(t, "", c.Contrast(sdk.Green, since, since, Sample{usual}, nil).Text)
 	wantText(t, "10 97 58", c.Served(usual, since, nil, sdk.Blue).Done, c.Served(usual, since, nil, sdk.Neutral).Offered, c.answersOf("order", sdk.Green))
 }
 

@@ -64,5 +64,5 @@ func (m *meter) escapesVerdict(h *baseline.Harm) bool {
 	if m.Phase != response.LastWatch {
 		return false
 	}
-	return m.stallsAlone(h) || m.Counts.Contrast(h.Color, m.PublishedAt, baseline.Sample{h.Usual}, m.Plan.Health()).IsCertain()
+	return m.stallsAlone(h) || m.Counts.Contrast(h.Color, m.PublishedAt, m.PublishedAt, baseline.Sample{h.Usual}, m.Plan.Health()).IsCertain()
 }

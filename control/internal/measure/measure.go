@@ -100,9 +100,9 @@ func (m *meter) compareColors() {
 	failuresOfUsers := baseline.Sample{{Subject: users.Subject}}
 	settings := m.Plan.Health()
 	for _, color := range sdk.Colors {
-		m.addIfFound(finding.WorseAtShare, m.Counts.Contrast(color, m.PublishedAt, all, settings))
-		m.addIfFound(finding.WorseLately, m.Counts.Contrast(color, m.now.Add(-worseLookBack), all, settings))
-		m.addIfFound(finding.FailsMore, m.Counts.Contrast(color, m.PublishedAt, failuresOfUsers, nil))
+		m.addIfFound(finding.WorseAtShare, m.Counts.Contrast(color, m.PublishedAt, m.PublishedAt, all, settings))
+		m.addIfFound(finding.WorseLately, m.Counts.Contrast(color, m.now.Add(-worseLookBack), m.PublishedAt, all, settings))
+		m.addIfFound(finding.FailsMore, m.Counts.Contrast(color, m.PublishedAt, m.PublishedAt, failuresOfUsers, nil))
 		m.add(finding.ServedAtShare, m.Counts.Served(users, m.PublishedAt, settings, color))
 		if m.Counts.IsWaitGrowing(color) {
 			m.add(finding.GrowingWait, finding.Finding{Color: color})
