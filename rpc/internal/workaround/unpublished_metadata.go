@@ -117,9 +117,12 @@ type retryingReport struct {
 	writer *MetadataWriter
 }
 
-// PublishAppMetadata implements report.MetadataReport.
+// PublishAppMetadata implements report.MetadataReport. It writes a copy, because a stop removes the services from
+// the original while the write waits. All providers with this revision share the document in Nacos.
 func (r retryingReport) PublishAppMetadata(application, revision string, metadata *info.MetadataInfo) error {
-	return r.writer.retry(func() error { return r.MetadataReport.PublishAppMetadata(application, revision, metadata) })
+	snapshot := metadata.Snapshot()
+	snapshot.LastUpdatedTime = metadata.LastUpdatedTime // Snapshot omits it, and dubbo-go deletes old revisions by it
+	return r.writer.retry(func() error { return r.MetadataReport.PublishAppMetadata(application, revision, &snapshot) })
 }
 
 // RegisterServiceAppMapping implements report.MetadataReport.

@@ -2,15 +2,21 @@ package workaround
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"log/slog"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"dubbo.apache.org/dubbo-go/v3/common"
+	"dubbo.apache.org/dubbo-go/v3/metadata/info"
+	"dubbo.apache.org/dubbo-go/v3/metadata/report"
 )
 
+const disconnected = "Could not publish the metadata: client not connected, current status:STARTING"
+
 func TestMetadataWritesWaitOnlyForAnUnavailableNacos(t *testing.T) {
-	const disconnected = "Could not publish the metadata: client not connected, current status:STARTING"
 	for name, c := range map[string]struct {
 		text                 string
 		outage               time.Duration
@@ -43,4 +49,40 @@ func TestMetadataWritesWaitOnlyForAnUnavailableNacos(t *testing.T) {
 			}
 		})
 	}
+}
+
+// recoveringReport stores metadata once its outage has ended.
+type recoveringReport struct {
+	report.MetadataReport
+	outageEnd time.Time
+	stored    []byte
+}
+
+func (r *recoveringReport) PublishAppMetadata(_, _ string, metadata *info.MetadataInfo) (err error) {
+	if time.Now().Before(r.outageEnd) {
+		return errors.New(disconnected)
+	}
+	r.stored, err = json.Marshal(metadata)
+	return err
+}
+
+func TestStopDoesNotChangePendingMetadata(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		service := common.NewURLWithOptions(common.WithProtocol("tri"), common.WithInterface("x.order"))
+		metadata := info.NewMetadataInfo("order", "canary")
+		metadata.AddService(service)
+		metadata.Revision, metadata.LastUpdatedTime = "7", time.Now().UnixMilli()
+		want, err := json.Marshal(metadata)
+		if err != nil {
+			t.Fatal(err)
+		}
+		nacos := &recoveringReport{outageEnd: time.Now().Add(time.Minute)}
+		retrying := retryingReport{nacos, &MetadataWriter{log: slog.New(slog.DiscardHandler), ctx: t.Context()}}
+		time.AfterFunc(time.Second, func() { metadata.RemoveService(service) })
+
+		err = retrying.PublishAppMetadata("order", "7", metadata)
+		if err != nil || string(nacos.stored) != string(want) {
+			t.Errorf("got the metadata %s and the error %v, want %s", nacos.stored, err, want)
+		}
+	})
 }
