@@ -115,15 +115,16 @@ func (w *testService) run(ctx context.Context, p *process, it Shard) error {
 		ProcessLane: p.lane, Lane: tracing.FromContext(ctx).Lane(),
 	}
 	w.log.Add(e)
-	done := time.NewTimer(time.Duration(w.runDuration.Load()))
-	defer done.Stop()
+	work, stop := context.WithTimeout(context.WithoutCancel(ctx), time.Duration(w.runDuration.Load())) // starts no timer for 0
+	defer stop()
 	select {
-	case <-done.C:
+	case <-work.Done():
 	case <-ctx.Done():
 		e.WasCanceled = true
+		cleanup, stopCleanup := context.WithTimeout(work, time.Duration(w.stopDelay.Load()))
+		defer stopCleanup()
 		select {
-		case <-done.C:
-		case <-time.After(time.Duration(w.stopDelay.Load())):
+		case <-cleanup.Done():
 		case <-p.killed:
 			return errKilled
 		}

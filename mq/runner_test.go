@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/pause"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -35,9 +36,7 @@ type fakeDriver struct {
 }
 
 func (c *fakeDriver) Join(ctx context.Context, group string, judge Judge) (Member, error) {
-	select {
-	case <-time.After(c.broker.joinDelay):
-	case <-ctx.Done():
+	if !pause.For(ctx, c.broker.joinDelay) {
 		return nil, ctx.Err()
 	}
 	c.broker.mu.Lock()

@@ -11,6 +11,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/exit"
 	"github.com/bluegreen-go/bluegreen/control/view"
+	"github.com/bluegreen-go/bluegreen/internal/pause"
 	"github.com/bluegreen-go/bluegreen/job"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/tracing"
@@ -46,12 +47,10 @@ func withJobCluster(t *testing.T, f func(t *testing.T, w *jobCluster)) {
 func (w *jobCluster) startJob(boot, name string, schedule job.Schedule, items int, takes time.Duration, opts ...job.Option) {
 	w.t.Helper()
 	run := func(ctx context.Context, _ job.Shard) error {
-		select {
-		case <-time.After(takes):
-			return nil
-		case <-ctx.Done():
+		if !pause.For(ctx, takes) {
 			return context.Cause(ctx)
 		}
+		return nil
 	}
 	client := w.Clients[boot]
 	if _, err := job.New(tracing.New(client), name, schedule, items, run, append(opts, job.WithCoordinator(&w.coordinator))...); err != nil {

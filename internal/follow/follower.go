@@ -76,7 +76,9 @@ func New(cfg Config) *Follower {
 // Run begins with a poll and follows the documents until ctx ends. Then it stops all watches.
 func (f *Follower) Run(ctx context.Context) {
 	defer f.Retain(func(string) bool { return false })
-	timer := time.NewTimer(0)
+	// A timer that is due at once can crash the race detector in tests with synctest: https://go.dev/issue/78156.
+	f.wake.Notify()
+	timer := time.NewTimer(PollInterval) // the first poll resets it
 	defer timer.Stop()
 	var err error
 	delays := backoff.Policy{First: f.cfg.RetryFirst, Max: f.cfg.RetryMax}.Start()

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -69,5 +70,32 @@ func TestBurstKeepsTheNewestPushes(t *testing.T) {
 		if len(got) != 16 || got[0] != "85" || got[15] != "100" {
 			t.Errorf("got pushes %v, want 85 to 100", got)
 		}
+	})
+}
+
+// The many starts often crash the race detector if Run begins with a timer that is due.
+func TestConcurrentFollowersPollAtOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		began := time.Now()
+		runFirstRound := func() {
+			ctx, cancel := context.WithCancel(t.Context())
+			defer cancel()
+			follow.New(follow.Config{Read: func(_ context.Context, poll bool) error {
+				if delay := time.Since(began); !poll || delay != 0 {
+					t.Errorf("got the first read after %v with poll %t, want a poll at once", delay, poll)
+				}
+				cancel()
+				return nil
+			}}).Run(ctx)
+		}
+		var starters sync.WaitGroup
+		for range 8 {
+			starters.Go(func() {
+				for i := 0; i < 5000 && !t.Failed(); i++ {
+					runFirstRound()
+				}
+			})
+		}
+		starters.Wait()
 	})
 }
