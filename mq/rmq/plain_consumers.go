@@ -11,8 +11,12 @@ import (
 	"github.com/bluegreen-go/bluegreen/mq/internal/clientid"
 )
 
+// maxMemberRequests limits the concurrent requests to one broker. A shared broker has too many groups to ask
+// for one after the other during a drain, and it needs its threads for the consumers too.
+const maxMemberRequests = 16
+
 // PlainConsumers returns the client IDs of all consumers without this SDK, sorted, by consumer
-// group. It sends one request for each group and broker. If brokers fail, it returns the consumers
+// group. It asks each broker about each of its groups. If brokers fail, it returns the consumers
 // of the others together with the error.
 func (a *Admin) PlainConsumers(ctx context.Context) (map[string][]string, error) {
 	brokers, err := a.listBrokers(ctx)
@@ -39,18 +43,47 @@ func (a *Admin) consumersWithoutSDK(ctx context.Context, b remoting.Broker) (map
 	if err != nil {
 		return nil, err
 	}
-	found, firstErr := map[string][]string{}, error(nil)
+	pending := make(chan string, len(groups))
 	for group := range groups {
-		ids, err := a.cluster.MembersOnBroker(ctx, b, group)
-		if err != nil && !remoting.IsRefusal(err) {
-			return found, err
-		}
-		firstErr = cmp.Or(firstErr, err) // the user may lack the right for single groups
-		for _, id := range ids {
-			if _, hasSDK := clientid.Parse(id); !hasSDK {
-				found[group] = append(found[group], id)
+		pending <- group
+	}
+	close(pending)
+	list := plainConsumerList{idsByGroup: map[string][]string{}}
+	var requests sync.WaitGroup
+	for range maxMemberRequests {
+		requests.Go(func() {
+			for group := range pending {
+				if ids, err := a.cluster.MembersOnBroker(ctx, b, group); !list.add(group, ids, err) {
+					return
+				}
 			}
+		})
+	}
+	requests.Wait()
+	return list.idsByGroup, cmp.Or(list.failure, list.refusal)
+}
+
+// plainConsumerList collects the answers of one broker.
+type plainConsumerList struct {
+	mu         sync.Mutex
+	idsByGroup map[string][]string
+	refusal    error // the user may lack the right for single groups
+	failure    error
+}
+
+// add records the answer for a group. It returns false once the broker has failed to answer.
+func (l *plainConsumerList) add(group string, ids []string, err error) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if remoting.IsRefusal(err) {
+		l.refusal = cmp.Or(l.refusal, err)
+	} else {
+		l.failure = cmp.Or(l.failure, err)
+	}
+	for _, id := range ids {
+		if _, hasSDK := clientid.Parse(id); !hasSDK {
+			l.idsByGroup[group] = append(l.idsByGroup[group], id)
 		}
 	}
-	return found, firstErr
+	return l.failure == nil
 }
