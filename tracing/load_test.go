@@ -41,6 +41,7 @@ func TestOnlyRootReportsDecisionsByShare(t *testing.T) {
 				}()
 			}
 			time.Sleep(100 * time.Millisecond)
+			synctest.Wait() // a sample that is due now reads its counters one after the other
 		}
 		load := func(c *sdk.Client) sdk.Load {
 			r := c.State()
