@@ -62,7 +62,7 @@ UNRACED_FOLDERS = $(shell printf '%s\n' $(MARKED_FOLDERS) | grep -E '$(UNRACED)'
 RACED_FOLDERS = $(filter-out $(UNRACED_FOLDERS),$(MARKED_FOLDERS))
 
 .DEFAULT_GOAL := help
-.PHONY: help test race library-races upstream processes world journeys real-journeys lint cross-vet vuln api screenshots integration kubernetes other-servers soak soak-packages shop fuzz bench figures clean
+.PHONY: help test race library-races upstream processes world journeys real-journeys lint lint-tests linters cross-vet vuln api screenshots integration kubernetes other-servers soak soak-packages shop fuzz bench figures clean
 
 help: ## Show this list
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | awk -F':.*## ' '{printf "  make %-14s %s\n", $$1, $$2}'
@@ -117,11 +117,17 @@ journeys: ## Releases as users run them: the built command, real processes, defa
 real-journeys: ## All journeys on a real Nacos and RocketMQ, and some on a Nacos cluster
 	cd integration && BLUEGREEN_JOURNEYS=all $(GO) run ./cmd/suites -v -timeout 2h ./journeys
 
+lint: ## gofmt, golangci-lint (pinned), package arrows, documents, workflows, manifests, alert rules
+	@$(MAKE) -k lint-tests linters
+
 # go test does not notice changed files outside of a module, hence -count=1.
-lint: bin/golangci-lint ## gofmt, golangci-lint (pinned), package arrows, documents, workflows, manifests, alert rules
+lint-tests:
+	for module in tools deploy/kubernetes deploy/prometheus; do $(GO) test -C $$module -count=1 ./... || failed=1; done; \
+	test -z "$$failed"
+
+linters: bin/golangci-lint
 	@bad=$$(gofmt -l .); test -z "$$bad" || { echo "not formatted, run gofmt -w .:" $$bad >&2; failed=1; }; \
 	$(GO) run $(ACTIONLINT) .github/workflows/*.yml || failed=1; \
-	for module in tools deploy/kubernetes deploy/prometheus; do $(GO) test -C $$module -count=1 ./... || failed=1; done; \
 	echo "golangci-lint in . $(WORKSPACE)"; \
 	GOWORK=$(CURDIR)/tools/lint.work $(GOLANGCI) ./... $(WORKSPACE:%=./%/...) || failed=1; \
 	for module in $(filter-out $(WORKSPACE),$(MODULES)); do \
