@@ -278,7 +278,7 @@ func TestFormCreatesAndEditsChannel(t *testing.T) {
 		if status, body := b.post("/create", url.Values{"name": {"shop"}, "service": {"order"}, "others": {"cart，ledger"}}); status != http.StatusSeeOther {
 			t.Fatalf("%d\n%s", status, body)
 		}
-		if page := b.get("/channels/shop/begin"); !strings.Contains(page, "no process of service cart or ledger sends reports") {
+		if page := b.get("/channels/shop/begin"); strings.Count(page, "no process reports as service") != 2 {
 			t.Errorf("the page does not warn of services without processes\n%s", page)
 		}
 		doc, err := e.store.Document(t.Context(), "shop")

@@ -12,7 +12,6 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/view"
 	"github.com/bluegreen-go/bluegreen/control/web/internal/render"
 	"github.com/bluegreen-go/bluegreen/internal/input/fields"
-	"github.com/bluegreen-go/bluegreen/internal/input/value"
 )
 
 // preview is the forecast for a plan, with messages that the page can translate.
@@ -42,7 +41,7 @@ func (h *BeginHandler) newPreview(ctx context.Context, p *plan.Plan, text string
 	if h.FindExtraRisks != nil {
 		found = slices.Concat(found, h.FindExtraRisks(reports, data.Channel.Services))
 	}
-	risks := unreportedServiceRisks(data, p)
+	var risks []riskView
 	for _, r := range found {
 		text, remedy := r.Messages()
 		risks = append(risks, riskView{r.Field, text, remedy})
@@ -52,25 +51,6 @@ func (h *BeginHandler) newPreview(ctx context.Context, p *plan.Plan, text string
 		return nil, err
 	}
 	return &preview{forecast, append(risks, typoRisks(text)...), render.NewServicesView(p.Channel, services)}, nil
-}
-
-var (
-	riskUnreportedServices  = message.Declare("risk.unreported-services", "no process of service %s sends reports: the release waits for a process of each colour")
-	remedyCheckServiceNames = message.Declare("remedy.check-service-names", "check the names of the services")
-)
-
-// unreportedServiceRisks returns a risk that names the services without a process, if there are any.
-func unreportedServiceRisks(e foresight.Estate, p *plan.Plan) []riskView {
-	var names []string
-	for _, name := range e.Channel.Services {
-		if _, isKnown := e.Processes[name]; !isKnown && !slices.Contains(p.Add, name) && !slices.Contains(p.Remove, name) {
-			names = append(names, name)
-		}
-	}
-	if len(names) == 0 {
-		return nil
-	}
-	return []riskView{{Text: riskUnreportedServices.New(value.Or(names...)), Remedy: remedyCheckServiceNames.New()}}
 }
 
 var (
