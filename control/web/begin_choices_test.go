@@ -12,7 +12,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/test/memnet"
 )
 
-var formInputPattern = regexp.MustCompile(`<input (?:type="hidden"|id="release") name="([^"]+)" value="([^"]*)"|<input type="radio" name="([^"]+)" value="([^"]*)" checked`)
+var formInputPattern = regexp.MustCompile(`<input (?:type="hidden"|type="text"|id="release") name="([^"]+)" value="([^"]*)"|<input type="radio" name="([^"]+)" value="([^"]*)" checked`)
 
 // parseBeginForm returns what a browser sends from the form with the button Begin if the user changes nothing.
 func parseBeginForm(t *testing.T, page string) url.Values {

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"net/http"
 	"strings"
 	"time"
@@ -37,6 +38,7 @@ type beginForm struct {
 	Services []string
 	Presets  []planPreset
 	planChoices
+	Versions          versionRows
 	PlanText          string
 	Error             string   // the error in the text
 	HasConflict       bool     // the text is edited so that the choices do not apply to it
@@ -71,7 +73,14 @@ func (h *BeginHandler) newForm(r *http.Request) (b beginForm, last *run.Record, 
 	if doc.IsActive() {
 		return b, last, fmt.Errorf("channel %s: %w: the channel was activated without a plan; finish that release first", doc.Name, run.ErrRuns)
 	}
+	b.Versions = h.newVersionRows(r, doc.Channel, last)
 	return b, last, nil
+}
+
+// ShowsVersions reports whether the page has the rows of versions. They would mislead next to a plan with other versions.
+func (b beginForm) ShowsVersions() bool {
+	return len(b.Versions) > 0 && b.Preset == presetLastPlan &&
+		(b.parsedPlan == nil || maps.Equal(b.parsedPlan.Deploy.Versions, b.Versions.versionsInPlan()))
 }
 
 // ShowForm shows the plan of the chosen pattern.
@@ -115,9 +124,11 @@ func (h *BeginHandler) addPreview(r *http.Request, b *beginForm, last *run.Recor
 	}
 }
 
+func (b beginForm) hasError() bool { return b.Error != "" || b.HasConflict || b.Versions.HasInvalid() }
+
 func (h *BeginHandler) writeForm(w http.ResponseWriter, r *http.Request, b beginForm) {
 	status := http.StatusOK
-	if b.Error != "" || b.HasConflict {
+	if b.hasError() {
 		status = http.StatusUnprocessableEntity
 	}
 	v := h.Writer.Views(r)
@@ -138,9 +149,11 @@ func (h *BeginHandler) Submit(w http.ResponseWriter, r *http.Request) {
 	}
 	now := b.Revision
 	b.Revision = at
-	b.applyForm(r, visibleRecord(r, last))
-	h.addPreview(r, &b, last)
-	if b.Error != "" || b.HasConflict || r.PostFormValue("do") != "begin" {
+	repeatable, isApplied := b.applyForm(r, last)
+	if isApplied {
+		h.addPreview(r, &b, repeatable)
+	}
+	if b.hasError() || r.PostFormValue("do") != "begin" {
 		b.Revision = now
 		h.writeForm(w, r, b)
 		return
@@ -154,7 +167,7 @@ func (h *BeginHandler) Submit(w http.ResponseWriter, r *http.Request) {
 		err = fmt.Errorf("channel %s: it is at revision %d, but the page showed revision %d: %w", b.Channel, now, at, sdk.ErrConflict)
 	default:
 		if err = h.checkRoleLimit(r, b.Channel, servicesOfPlan(b.parsedPlan)); err == nil {
-			rec, err = run.NewRunner(h.storeForUser(u), run.WithAuthor(u.Name)).Begin(r.Context(), withStoredSecrets(b.PlanText, last))
+			rec, err = run.NewRunner(h.storeForUser(u), run.WithAuthor(u.Name)).Begin(r.Context(), withStoredSecrets(b.PlanText, repeatable))
 		}
 	}
 	h.Audit.Record(r, "begin", slog.String("channel", b.Channel), slog.String("release", b.Release), slog.Int64("at", at), slog.Any("error", err))
@@ -165,9 +178,8 @@ func (h *BeginHandler) Submit(w http.ResponseWriter, r *http.Request) {
 }
 
 // mayBeginPlan reports whether the user may begin the plan. A plan that executes commands or sends
-// requests needs an admin of all channels, unless only the release name differs from the last plan. A panel that
-// runs releases without a login accepts no such new plan: every user of the machine could execute
-// commands through it.
+// requests needs an admin of all channels, unless only the release name differs from last. That is the last
+// plan, with the versions of the form for a user who may change them.
 func (h *BeginHandler) mayBeginPlan(u auth.User, text string, next *plan.Plan, last *run.Record) bool {
 	switch {
 	case next.IsHarmless():
@@ -175,8 +187,12 @@ func (h *BeginHandler) mayBeginPlan(u auth.User, text string, next *plan.Plan, l
 	case last != nil && strings.TrimSpace(withReleaseName(last.Plan, next.Release)) == strings.TrimSpace(text):
 		return true
 	}
-	return u.Role >= auth.Admin && (!h.IsLoginDisabled || !h.Releases.IsEnabled)
+	return u.Role >= auth.Admin && h.acceptsNewCommands()
 }
+
+// acceptsNewCommands is false for a panel that runs releases without a login: every user of the machine could
+// execute commands through it.
+func (h *BeginHandler) acceptsNewCommands() bool { return !h.IsLoginDisabled || !h.Releases.IsEnabled }
 
 // suggestReleaseName suggests a name: the date and a letter, which follows the letter of the last
 // release of that day.
