@@ -26,8 +26,10 @@ type document struct {
 }
 
 type link struct {
-	lineNumber int
-	target     string
+	lineNumber      int
+	text            string // without its code
+	target          string
+	isMarkedEnglish bool // englishMark follows it
 }
 
 // codeBlock is a fenced code block.
@@ -92,6 +94,16 @@ func (d *document) englishPath() string {
 	return strings.NewReplacer(".zh-CN", "", "/zh-CN", "").Replace(d.path)
 }
 
+func (d *document) isChinese() bool { return d.englishPath() != d.path }
+
+// chinesePath returns the path that the Chinese version of an English page would have.
+func (d *document) chinesePath() string {
+	if name, isManual := strings.CutPrefix(d.path, "docs/"); isManual {
+		return "docs/zh-CN/" + name
+	}
+	return strings.TrimSuffix(d.path, ".md") + ".zh-CN.md"
+}
+
 func parseMarkdown(path, text string) *document {
 	d := &document{path: path, anchors: map[string]bool{}, text: text}
 	used := map[string]int{}
@@ -136,11 +148,12 @@ func (d *document) parseProseLine(n int, line string, used map[string]int) {
 		used[s]++
 	}
 	line = codeSpanPattern.ReplaceAllString(line, "")
-	for _, m := range inlineLinkPattern.FindAllStringSubmatch(line, -1) {
-		d.links = append(d.links, link{n, m[1]})
+	for _, m := range inlineLinkPattern.FindAllStringSubmatchIndex(line, -1) {
+		text, _, _ := strings.Cut(strings.TrimLeft(line[m[0]:], "!["), "]")
+		d.links = append(d.links, link{n, text, line[m[2]:m[3]], strings.HasPrefix(line[m[1]:], englishMark)})
 	}
 	if m := referenceLinkPattern.FindStringSubmatch(line); m != nil {
-		d.links = append(d.links, link{n, m[1]})
+		d.links = append(d.links, link{lineNumber: n, target: m[1]})
 	}
 }
 

@@ -22,6 +22,7 @@ func TestGoBlocksAreCompiledSnippets(t *testing.T) {
 	known := readSnippets(t, snippetDir)
 	maps.Copy(known, readSnippets(t, tutorialDir))
 	maps.Copy(known, readSnippets(t, repositoryRoot+"/examples/frameworks/opentelemetry"))
+	maps.Copy(known, readPrograms(t))
 	used := map[string]bool{}
 	for _, d := range readDocuments(t) {
 		if isInOtherModule(d.path) {

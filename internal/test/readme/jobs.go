@@ -9,29 +9,30 @@ import (
 
 	"github.com/netresearch/go-cron"
 
+	"github.com/bluegreen-go/bluegreen"
 	"github.com/bluegreen-go/bluegreen/job"
-	"github.com/bluegreen-go/bluegreen/job/nacos"
+	jobnacos "github.com/bluegreen-go/bluegreen/job/nacos"
 	"github.com/bluegreen-go/bluegreen/sdk"
-	sdknacos "github.com/bluegreen-go/bluegreen/sdk/nacos"
+	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
 // Jobs is a process with a timed job.
-func Jobs(client *sdk.Client, cfg sdknacos.Config, settle func(context.Context, int, int) error) error {
+func Jobs(app *bluegreen.App, settle func(context.Context, int, int) error) {
 	// snippet: jobs
-	shared, err := nacos.Open(cfg) // package job/nacos: assigns the shards to processes
-	if err != nil {
+	app.OnNacos(func(cfg nacos.Config) error { // nacos is package sdk/nacos
+		coordinator, err := jobnacos.Shared(app.Client(), cfg) // jobnacos is package job/nacos
+		if err != nil {
+			return err
+		}
+		_, err = job.New(app.Tracer(), "settlement", job.Cron("0 */5 * * * *"), 8,
+			func(ctx context.Context, item job.Shard) error {
+				return settle(ctx, item.Number, item.Total) // its calls stay on one colour
+			},
+			job.WithCoordinator(coordinator))
 		return err
-	}
-	client.OnShutdown(sdk.StopClients, "jobs", shared.Close)
-
-	_, err = job.New(tracing.New(client), "settlement", job.Cron("0 */5 * * * *"), 8,
-		func(ctx context.Context, item job.Shard) error {
-			return settle(ctx, item.Number, item.Total) // the calls it makes keep to one colour
-		},
-		job.WithCoordinator(shared))
+	})
 	// end snippet
-	return err
 }
 
 // OwnScheduler puts a gate before the jobs of another scheduler.
@@ -131,12 +132,12 @@ func SettleWithFencingToken(ctx context.Context, item job.Shard, exec func(ctx c
 func JobOptions() []job.Option {
 	return []job.Option{
 		// snippet: jobs options
-		job.WithTimeout(30 * time.Minute),     // an item's context ends then
+		job.WithTimeout(30 * time.Minute),     // a shard's context ends then
 		job.WithDrainLimit(10 * time.Minute),  // and this long after its colour was drained
 		job.WithFailover(),                    // restart the shards of a dead process
 		job.WithMisfirePolicy(job.RunAll),     // policy for missed runs, see below
-		job.WithParameters("north", "south"),  // item.Parameter of the items 0 and 1
-		job.WithStartingDeadline(time.Minute), // how late a fire may still begin
+		job.WithParameters("north", "south"),  // item.Parameter of the shards 0 and 1
+		job.WithStartingDeadline(time.Minute), // how late a run may still start
 		// end snippet
 	}
 }

@@ -1,0 +1,55 @@
+package docs
+
+import (
+	"os"
+	"os/exec"
+	"path"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+// guideDir has the whole programs that the guides show, from their package clause on.
+const guideDir = "examples/guides"
+
+// readPrograms returns the names of the guides' programs by their text.
+func readPrograms(t *testing.T) map[string]string {
+	t.Helper()
+	files, err := filepath.Glob(path.Join(repositoryRoot, guideDir, "*/main.go"))
+	if err != nil || len(files) == 0 {
+		t.Fatalf("got no programs in %s: %v", guideDir, err)
+	}
+	programs := map[string]string{}
+	for _, file := range files {
+		source, err := os.ReadFile(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		_, rest, _ := strings.Cut(string(source), "\npackage main\n")
+		programs["package main\n"+strings.TrimRight(rest, "\n")] = file
+	}
+	return programs
+}
+
+func TestGuidesShowWholePrograms(t *testing.T) {
+	pages, programs := readDocumentsByPath(t), readPrograms(t)
+	for _, name := range []string{"docs/connect-calls.md", "docs/connect-messages.md", "docs/connect-jobs.md"} {
+		for _, b := range pages[name].codeBlocks {
+			if b.lang != "go" {
+				continue
+			}
+			if programs[strings.TrimSpace(b.text)] == "" || !strings.Contains(b.text, "func main() {\n\tapp, err := bluegreen.Start(") {
+				t.Errorf("%s:%d: want a program of %s whose main begins with bluegreen.Start", name, b.lineNumber, guideDir)
+			}
+		}
+	}
+}
+
+func TestProgramsOfGuidesCompile(t *testing.T) {
+	// With -export, go list compiles the packages and does not link them.
+	list := exec.CommandContext(t.Context(), "go", "list", "-export", "./"+guideDir+"/...")
+	list.Dir = repositoryRoot
+	if out, err := list.CombinedOutput(); err != nil || strings.Count(string(out), guideDir) != len(readPrograms(t)) {
+		t.Errorf("got %v, want each program to compile\n%s", err, out)
+	}
+}
