@@ -77,7 +77,8 @@ func (r *Record) InheritVersions(last *Record) {
 
 func (r *Record) inheritChange(last *Record, service string) {
 	c := last.ChangeOf(service)
-	original := cmp.Or(last.train.Replaced[service].From, c.From)
+	earlier, wasChanged := last.train.Replaced[service]
+	original := cmp.Or(earlier.From, c.From)
 	serving := r.Facts.Before[service]
 	listed, isListed := r.plan.Deploy.Versions[service]
 	isSameLine := isListed && listed == last.plan.Deploy.Versions[service]
@@ -87,6 +88,10 @@ func (r *Record) inheritChange(last *Record, service string) {
 		r.train.Patched[service] = serving
 	case c.IsChanged && isReplacedByHand:
 		r.train.Replaced[service] = versionPair{serving, c.To}
+	case c.IsChanged && wasChanged && c.To == original && last.ListsVersions():
+		// The service has only returned to its first version. A pair of equal versions would stand for a script that
+		// has built other code under one version, and would restart its processes.
+		r.train.Replaced[service] = earlier
 	case c.IsChanged, last.keepsAcceptedVersion(service) && serving == last.Facts.Before[service]:
 		r.train.Replaced[service] = versionPair{original, c.To}
 	}

@@ -20,3 +20,24 @@ func TestReplacementCountsTheRequestsOfItsName(t *testing.T) {
 		}
 	}
 }
+
+func TestVersionProvesTheCodeOfAServiceThatHasLeft(t *testing.T) {
+	begin := func(deploy, serving string, last *Record) *Record {
+		rec, _ := renderBegun(t, planHead+"deploy: {command: x, "+deploy+"}\n", "")
+		rec.Facts.Before = map[string]string{"cart": "1", "tax": serving}
+		if last != nil {
+			rec.InheritVersions(last)
+		}
+		return rec
+	}
+	train := begin("versions: {cart: 2, tax: 2}", "1", nil)
+	for second, want := range map[string]bool{"versions: {cart: 2}": true, "versions: {cart: 2, tax: 1}": true, "services: [tax], version: '1'": false} {
+		rec := begin(second, "2", train)
+		for _, cart := range []string{"3", "4"} {
+			rec = begin("versions: {cart: "+cart+"}", "2", rec)
+			if got, to := rec.isProvenByVersion("tax", Deployment{}), rec.ChangeOf("tax").To; got != want || to != "1" {
+				t.Errorf("after %q, with cart %s: got the proof %t for version %s, want %t for version 1", second, cart, got, to, want)
+			}
+		}
+	}
+}

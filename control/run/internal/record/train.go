@@ -30,8 +30,8 @@ type train struct {
 type origin struct {
 	// Joined lists the running services that the channel gets because the plan has a version for them.
 	Joined []string `yaml:"joined,flow,omitempty"`
-	// Replaced has what the replaced releases have changed: from the version before the first of them, to that
-	// of the last one.
+	// Replaced has what the replaced releases have changed: from the version before the first of them, to the last
+	// other one.
 	Replaced map[string]versionPair `yaml:"replaced,flow,omitempty"`
 	// Contested lists the services for which an interrupted deployment has requested another version.
 	Contested []string `yaml:"contested,flow,omitempty"`
