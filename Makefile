@@ -50,6 +50,11 @@ UNRACED := /($(SEQUENTIAL)|$(MULTIPROCESS)|$(FLEETS))$$
 # parser, and reaches the caller's values through package reflect, which the detector still watches.
 RACE := -race -gcflags=gopkg.in/yaml.v3=-race=false -vet=off -p 4 -timeout 40m -skip '$(SEQUENTIAL_TESTS)'
 
+# In fake time, the race detector of Go 1.26 can crash if two threads fire timers at once: https://go.dev/issue/78156.
+# A goroutine fires a timer itself if that is already due, as after any late tick. So such tests get one thread.
+ONE_THREAD := -cpu 1
+FAKE_TIME = $(GO) list -test -f '{{.ImportPath}} {{.Deps}}' ./... | sed -n 's,^\([^ ]*\)\.test .*testing/synctest.*,\1,p'
+
 SLOWEST := ./internal/test/journey ./cmd/bluegreen/internal/stories ./control/run ./control/run/internal/record ./control/gate ./mq/rmq
 
 # The tests that call tier.Processes, in the folders IN but not in EXCEPT.
@@ -80,9 +85,11 @@ bin/gotestsum:
 
 race processes: export GORACE := suppressions="$(CURDIR)/tools/race.supp"
 race: ## The quick tests and the controller with the race detector; needs gcc or clang
-	packages=$$($(GO) list ./...) && $(GO) test $(RACE) -short $$(echo "$$packages" | grep -vE '$(UNRACED)') || failed=1; \
-	$(GO) test $(RACE) -run TestNamedStories/good_code ./cmd/bluegreen/internal/stories || failed=1; \
-	$(GO) test -C controller $(RACE) ./api/... ./cmd/... ./internal/... || failed=1; \
+	packages=$$($(GO) list ./... | grep -vE '$(UNRACED)') && fake=$$($(FAKE_TIME) | grep -vE '$(UNRACED)') || exit; \
+	$(GO) test $(RACE) $(ONE_THREAD) -short $$fake || failed=1; \
+	$(GO) test $(RACE) -short $$(echo "$$packages" | grep -vxF "$$fake") || failed=1; \
+	$(GO) test $(RACE) $(ONE_THREAD) -run TestNamedStories/good_code ./cmd/bluegreen/internal/stories || failed=1; \
+	$(GO) test -C controller $(RACE) $(ONE_THREAD) ./api/... ./cmd/... ./internal/... || failed=1; \
 	test -z "$$failed"
 
 processes: ## The tests that start programs or wait on the real clock, most with the race detector; IN=./rpc

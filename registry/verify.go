@@ -175,7 +175,7 @@ func earlyVerifyTime() time.Time {
 func (n *Naming) verifyLoop(ctx context.Context) {
 	reader := &registryReader{openDedicated: n.cfg.reader}
 	defer reader.close()
-	timer := time.NewTimer(0)
+	timer := time.NewTimer(time.Hour) // each wait resets it
 	defer timer.Stop()
 	for {
 		due, wait := n.subs.dueForVerification()

@@ -144,9 +144,12 @@ func (g *Guard) loop(ctx context.Context) {
 	defer close(g.done)
 	tick := time.NewTicker(g.cfg.Poll)
 	defer tick.Stop()
-	due := time.NewTimer(0)
+	due := time.NewTimer(time.Hour)
+	due.Stop() // until the rules change
 	defer due.Stop()
-	pending, hadRules := true, false
+	pending := false
+	_, hadRules := g.wantedState()
+	g.reconcile(ctx, true)
 	for {
 		select {
 		case <-ctx.Done():
