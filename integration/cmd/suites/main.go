@@ -5,6 +5,8 @@
 //	go run ./cmd/suites -run TestX ./shop    # any flags and packages of go test
 //	go run ./cmd/suites -except ./shop       # all other packages
 //
+// Without a list of packages, the heavy suites run one after the other.
+//
 // All processes run in a private network that contains only a loopback interface. If this machine
 // lacks a requirement of a suite, the suite is skipped; with BLUEGREEN_REQUIRE_REAL=1 it fails
 // instead. With BLUEGREEN_NACOS, the suites use that server, in the network of the host.
@@ -18,7 +20,9 @@ import (
 	"os/exec"
 	"os/signal"
 	"path/filepath"
+	"runtime"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"syscall"
@@ -114,7 +118,7 @@ func (s goTestArgs) Run() int {
 	if err == nil {
 		fmt.Printf("the shared servers started in %.0f s\n", time.Since(began).Seconds())
 	}
-	code := s.runGoTest(ctx, folder)
+	code := s.runRounds(ctx, folder)
 	if missing {
 		printSkipWarning("SKIPPED: the test suites that need real servers", err)
 	}
@@ -165,20 +169,38 @@ func startSharedServers(ctx context.Context, folder string) (end func(), err err
 	}, errors.Join(errs...)
 }
 
-// expand replaces no arguments, or -except with its packages, by the packages to test.
-func (s goTestArgs) expand(ctx context.Context) ([]string, error) {
-	if len(s) == 0 {
-		return allPackages, nil
-	}
-	if s[0] != "-except" {
-		return s, nil
+// rounds returns the arguments for each run of go test. It replaces no arguments, or -except with its packages, by
+// the packages to test.
+func (s goTestArgs) rounds(ctx context.Context) ([][]string, error) {
+	if len(s) > 0 && s[0] != "-except" {
+		return [][]string{s}, nil
 	}
 	all, err := listPackages(ctx, allPackages)
-	if err != nil {
-		return nil, err
+	if err != nil || len(s) == 0 {
+		return splitIntoRounds(all, runtime.NumCPU()), err
 	}
 	excepted, err := listPackages(ctx, s[1:])
-	return slices.DeleteFunc(all, func(p string) bool { return slices.Contains(excepted, p) }), err
+	return splitIntoRounds(slices.DeleteFunc(all, func(p string) bool { return slices.Contains(excepted, p) }), runtime.NumCPU()), err
+}
+
+// splitIntoRounds gives each heavy suite a round of its own. All other packages share the last one. Side by side, the
+// heavy suites overload a small machine: calls time out, and the gates rightly stop the releases.
+func splitIntoRounds(packages []string, processors int) (rounds [][]string) {
+	var light []string
+	for _, p := range packages {
+		switch _, suite, _ := strings.Cut(p, "/integration/"); suite {
+		case "journeys", "panel": // each of their tests is a whole release
+			rounds = append(rounds, []string{"-parallel", strconv.Itoa(processors + 1), p})
+		case "javaservice", "dubbogo":
+			rounds = append(rounds, []string{p})
+		default:
+			light = append(light, p)
+		}
+	}
+	if len(light) > 0 {
+		rounds = append(rounds, light)
+	}
+	return rounds
 }
 
 // listPackages returns the import paths of the patterns, in their order.
@@ -192,8 +214,9 @@ func listPackages(ctx context.Context, patterns []string) ([]string, error) {
 	return strings.Fields(string(out)), nil
 }
 
-func (s goTestArgs) runGoTest(ctx context.Context, folder string) int {
-	args, err := s.expand(ctx)
+// runRounds runs all rounds, also after a failure, and returns the highest exit code.
+func (s goTestArgs) runRounds(ctx context.Context, folder string) (code int) {
+	rounds, err := s.rounds(ctx)
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "suites:", err)
 		return 1
@@ -204,6 +227,16 @@ func (s goTestArgs) runGoTest(ctx context.Context, folder string) int {
 		fmt.Fprintf(os.Stderr, "suites: failed to build the programs of the journeys: %v\n%s", err, out)
 		return 1
 	}
+	for _, args := range rounds {
+		code = max(code, runGoTest(ctx, args, folder, programs))
+		if ctx.Err() != nil {
+			break
+		}
+	}
+	return code
+}
+
+func runGoTest(ctx context.Context, args []string, folder, programs string) int {
 	cmd := exec.CommandContext(ctx, "go", slices.Concat(goTestFlags, args)...)
 	cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr
 	cmd.Env = append(loopback.Outside(os.Environ()), shared.ServersDirEnv+"="+folder, journey.EnvPrograms+"="+programs)
@@ -213,7 +246,7 @@ func (s goTestArgs) runGoTest(ctx context.Context, folder string) int {
 	cmd.SysProcAttr = newProcessGroupAttr() // so that an interrupt also reaches the test binaries
 	cmd.Cancel = func() error { return interruptProcessGroup(cmd.Process) }
 	cmd.WaitDelay = time.Minute
-	err = cmd.Run()
+	err := cmd.Run()
 	if exit, ok := errors.AsType[*exec.ExitError](err); ok && exit.ExitCode() > 0 {
 		return exit.ExitCode()
 	}
