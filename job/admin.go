@@ -4,8 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"sync"
 	"time"
+
+	"golang.org/x/sync/errgroup"
 
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -138,16 +139,15 @@ func (a *Admin) Job(ctx context.Context, job string) (*Overview, error) {
 		return nil, err
 	}
 	o := &Overview{Agreement: x, Members: members, Items: make([]ItemStatus, x.Definition.Items)}
-	slots := make(chan struct{}, maxConcurrentClaims)
-	var wg sync.WaitGroup
+	var reads errgroup.Group
+	reads.SetLimit(maxConcurrentClaims)
 	for i := range o.Items {
-		slots <- struct{}{}
-		wg.Go(func() {
-			defer func() { <-slots }()
+		reads.Go(func() error {
 			o.Items[i] = a.readShard(ctx, job, i)
+			return nil
 		})
 	}
-	wg.Wait()
+	_ = reads.Wait() // each shard has its own error
 	for i, owner := range x.Owners {
 		o.Items[i].Owner = owner
 	}

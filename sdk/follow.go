@@ -7,8 +7,9 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"sync"
 	"time"
+
+	"golang.org/x/sync/errgroup"
 )
 
 const (
@@ -122,16 +123,15 @@ func (c *Client) loadOutdatedChannels(ctx context.Context, poll bool) error {
 
 func (c *Client) loadChannels(ctx context.Context, names []string) error {
 	texts, errs := make([]string, len(names)), make([]error, len(names))
-	slots := make(chan struct{}, maxConcurrentLoads)
-	var wg sync.WaitGroup
+	var loads errgroup.Group
+	loads.SetLimit(maxConcurrentLoads)
 	for i, name := range names {
-		slots <- struct{}{}
-		wg.Go(func() {
-			defer func() { <-slots }()
+		loads.Go(func() error {
 			texts[i], errs[i] = c.loadDocument(ctx, ChannelDataID(name))
+			return nil
 		})
 	}
-	wg.Wait()
+	_ = loads.Wait() // each channel has its own error
 	for i, name := range names {
 		if errs[i] != nil {
 			c.mu.Lock()

@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"github.com/go-zookeeper/zk"
+	"golang.org/x/sync/errgroup"
 )
 
 // maxConcurrentReads limits how many nodes of a job are read at the same time.
@@ -48,25 +49,15 @@ func (t *jobTree) watchForFirstServer(base string, watch bool) error {
 	return err
 }
 
-// runConcurrently calls f for 0 to n-1, up to maxConcurrentReads calls at the same time.
+// runConcurrently calls f for 0 to n-1, up to maxConcurrentReads calls at the same time. It returns the first error,
+// because the others have the same cause.
 func runConcurrently(n int, f func(i int) error) error {
-	errs := make([]error, n)
-	slots := make(chan struct{}, maxConcurrentReads)
-	var wg sync.WaitGroup
+	var reads errgroup.Group
+	reads.SetLimit(maxConcurrentReads)
 	for i := range n {
-		slots <- struct{}{}
-		wg.Go(func() {
-			defer func() { <-slots }()
-			errs[i] = f(i)
-		})
+		reads.Go(func() error { return f(i) })
 	}
-	wg.Wait()
-	for _, err := range errs {
-		if err != nil {
-			return err // the other errors have the same cause
-		}
-	}
-	return nil
+	return reads.Wait()
 }
 
 // forEachChild calls f for the name of each child of a node.

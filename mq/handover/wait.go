@@ -5,8 +5,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"sync"
 	"time"
+
+	"golang.org/x/sync/errgroup"
 
 	"github.com/bluegreen-go/bluegreen/internal/barrier"
 	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
@@ -64,23 +65,22 @@ const maxConcurrentReads = 8
 
 // readGroups reads the groups of each subscription from the brokers. A subscription whose topic is missing has none.
 func (h *Handover) readGroups(ctx context.Context, items []subscription) ([][]Group, error) {
-	all, errs := make([][]Group, len(items)), make([]error, len(items))
-	var wg sync.WaitGroup
-	turns := make(chan struct{}, maxConcurrentReads)
+	all := make([][]Group, len(items))
+	var reads errgroup.Group
+	reads.SetLimit(maxConcurrentReads)
 	for i, it := range items {
-		wg.Go(func() {
-			turns <- struct{}{}
-			defer func() { <-turns }()
-			all[i], errs[i] = h.broker.Look(ctx, it.key)
+		reads.Go(func() error {
+			groups, err := h.broker.Look(ctx, it.key)
+			if err == nil {
+				all[i] = groups
+			} else if !errors.Is(err, remoting.ErrNoTopic) {
+				return fmt.Errorf("%s: %w", it.key, err)
+			}
+			return nil
 		})
 	}
-	wg.Wait()
-	for i, err := range errs {
-		if errors.Is(err, remoting.ErrNoTopic) {
-			all[i] = nil
-		} else if err != nil {
-			return nil, fmt.Errorf("%s: %w", items[i].key, err)
-		}
+	if err := reads.Wait(); err != nil {
+		return nil, err
 	}
 	return all, nil
 }

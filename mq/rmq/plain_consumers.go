@@ -7,6 +7,8 @@ import (
 	"slices"
 	"sync"
 
+	"golang.org/x/sync/errgroup"
+
 	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
 	"github.com/bluegreen-go/bluegreen/mq/internal/clientid"
 )
@@ -43,24 +45,20 @@ func (a *Admin) consumersWithoutSDK(ctx context.Context, b remoting.Broker) (map
 	if err != nil {
 		return nil, err
 	}
-	pending := make(chan string, len(groups))
-	for group := range groups {
-		pending <- group
-	}
-	close(pending)
 	list := plainConsumerList{idsByGroup: map[string][]string{}}
-	var requests sync.WaitGroup
-	for range maxMemberRequests {
-		requests.Go(func() {
-			for group := range pending {
-				if ids, err := a.cluster.MembersOnBroker(ctx, b, group); !list.add(group, ids, err) {
-					return
-				}
+	requests, untilFailure := errgroup.WithContext(context.WithoutCancel(ctx)) // requests in flight keep their answers
+	requests.SetLimit(maxMemberRequests)
+	for group := range groups {
+		requests.Go(func() error {
+			if untilFailure.Err() != nil {
+				return nil
 			}
+			ids, err := a.cluster.MembersOnBroker(ctx, b, group)
+			return list.add(group, ids, err)
 		})
 	}
-	requests.Wait()
-	return list.idsByGroup, cmp.Or(list.failure, list.refusal)
+	failure := requests.Wait()
+	return list.idsByGroup, cmp.Or(failure, list.refusal)
 }
 
 // plainConsumerList collects the answers of one broker.
@@ -68,22 +66,20 @@ type plainConsumerList struct {
 	mu         sync.Mutex
 	idsByGroup map[string][]string
 	refusal    error // the user may lack the right for single groups
-	failure    error
 }
 
-// add records the answer for a group. It returns false once the broker has failed to answer.
-func (l *plainConsumerList) add(group string, ids []string, err error) bool {
+// add records the answer for a group. It returns the error if the broker has failed to answer.
+func (l *plainConsumerList) add(group string, ids []string, err error) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if remoting.IsRefusal(err) {
-		l.refusal = cmp.Or(l.refusal, err)
-	} else {
-		l.failure = cmp.Or(l.failure, err)
-	}
 	for _, id := range ids {
 		if _, hasSDK := clientid.Parse(id); !hasSDK {
 			l.idsByGroup[group] = append(l.idsByGroup[group], id)
 		}
 	}
-	return l.failure == nil
+	if remoting.IsRefusal(err) {
+		l.refusal = cmp.Or(l.refusal, err)
+		return nil
+	}
+	return err
 }

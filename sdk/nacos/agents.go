@@ -8,10 +8,10 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
+	"golang.org/x/sync/errgroup"
 
 	"github.com/bluegreen-go/bluegreen/internal/nacos/attempt"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
@@ -73,16 +73,15 @@ func (n *Nacos) readLists(ctx context.Context, r *naming.Client, names []string)
 		after = after.Add(-sharedAge(lists))
 	}
 	reads, errs := make([]*listRead, len(lists)), make([]error, len(lists))
-	slots := make(chan struct{}, maxConcurrentQueries)
-	var wg sync.WaitGroup
+	var queries errgroup.Group
+	queries.SetLimit(maxConcurrentQueries)
 	for i, l := range lists {
-		slots <- struct{}{}
-		wg.Go(func() {
-			defer func() { <-slots }()
+		queries.Go(func() error {
 			reads[i], errs[i] = l.read(ctx, n.cfg.Group, after)
+			return nil
 		})
 	}
-	wg.Wait()
+	_ = queries.Wait() // the caller needs the error of each service
 	var reports [][]sdk.Report
 	var broken []error
 	for _, read := range reads {

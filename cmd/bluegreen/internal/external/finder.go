@@ -1,7 +1,6 @@
 package external
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -9,6 +8,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"golang.org/x/sync/errgroup"
 
 	"github.com/bluegreen-go/bluegreen/registry"
 	"github.com/bluegreen-go/bluegreen/registry/guard"
@@ -49,19 +50,12 @@ func (f *Finder) Search(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("failed to list the records of the registry: %w", err)
 	}
-	due := f.selectReads(names, time.Now())
-	errs := make([]error, len(due))
-	var reads sync.WaitGroup
-	slots := make(chan struct{}, maxParallelReads)
-	for n, name := range due {
-		slots <- struct{}{}
-		reads.Go(func() {
-			errs[n] = f.read(ctx, name)
-			<-slots
-		})
+	var reads errgroup.Group
+	reads.SetLimit(maxParallelReads)
+	for _, name := range f.selectReads(names, time.Now()) {
+		reads.Go(func() error { return f.read(ctx, name) })
 	}
-	reads.Wait()
-	return cmp.Or(errs...)
+	return reads.Wait()
 }
 
 // selectReads stores the names that the registry lists, and returns those to read now.

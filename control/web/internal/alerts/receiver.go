@@ -8,8 +8,9 @@ import (
 	"log/slog"
 	"net/http"
 	"slices"
-	"sync"
 	"time"
+
+	"golang.org/x/sync/errgroup"
 
 	"github.com/bluegreen-go/bluegreen/control/run"
 	"github.com/bluegreen-go/bluegreen/control/store"
@@ -107,17 +108,16 @@ const maxParallelChannels = 16
 // applyToAllChannels applies the alerts of each channel, so that a slow channel does not delay the others. It
 // calls done concurrently, once for each group, and returns after the last call.
 func (h *Receiver) applyToAllChannels(ctx context.Context, groups [][]alert, done func(group int, o outcome, cause *alert)) {
-	var all sync.WaitGroup
-	slots := make(chan struct{}, maxParallelChannels)
+	var all errgroup.Group
+	all.SetLimit(maxParallelChannels)
 	for i, group := range groups {
-		slots <- struct{}{}
-		all.Go(func() {
-			defer func() { <-slots }()
+		all.Go(func() error {
 			o, cause := h.applyToChannel(ctx, group)
 			done(i, o, cause)
+			return nil
 		})
 	}
-	all.Wait()
+	_ = all.Wait() // the outcomes have the errors
 }
 
 // applyToChannel applies the firing alerts of one channel. The number of reads does not depend on the number
