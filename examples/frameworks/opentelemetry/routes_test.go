@@ -6,6 +6,7 @@ import (
 
 	"github.com/gin-gonic/gin"
 	"github.com/go-chi/chi/v5"
+	"github.com/gorilla/mux"
 	"github.com/labstack/echo/v4"
 	"go.opentelemetry.io/contrib/instrumentation/net/http/otelhttp"
 
@@ -60,6 +61,22 @@ func newChi(buy http.Handler) http.Handler {
 	return router
 }
 
+func newGorilla(buy http.Handler) http.Handler {
+	router := mux.NewRouter()
+	// snippet: otel-gorilla
+	router.Use(func(next http.Handler) http.Handler {
+		return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if pattern, err := mux.CurrentRoute(r).GetPathTemplate(); err == nil {
+				bluegreen.Route(r.Context(), pattern)
+			}
+			next.ServeHTTP(w, r)
+		})
+	})
+	// end snippet
+	router.PathPrefix("/orders").Subrouter().Handle("/{id}", buy)
+	return router
+}
+
 func newEcho(buy http.Handler) http.Handler {
 	e := echo.New()
 	// snippet: otel-echo
@@ -82,6 +99,7 @@ var routers = map[string]struct {
 	"nested ServeMux": {newNestedMux, "GET /orders/{id}"},
 	"gin":             {newGin, "/orders/:id"},
 	"chi":             {newChi, "/orders/{id}"},
+	"gorilla/mux":     {newGorilla, "/orders/{id}"},
 	"echo":            {newEcho, "/orders/:id"},
 	"no router":       {func(buy http.Handler) http.Handler { return buy }, ""},
 }
