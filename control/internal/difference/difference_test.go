@@ -70,8 +70,9 @@ func TestCompareListsDifferencesAndRefusesUnsafeOnes(t *testing.T) {
 		want        string
 		blue, green sdk.Lack
 	}{
-		"methods":         {reports: reportsOfBothColors(providerInventory("I", "a", "c"), providerInventory("I", "a", "b")), want: "removed method I.b, added method I.c"},
-		"unknown methods": {reports: reportsOfBothColors(providerInventory("I"), providerInventory("I", "a"))},
+		"methods":             {reports: reportsOfBothColors(providerInventory("I", "a", "c"), providerInventory("I", "a", "b")), want: "removed method I.b, added method I.c"},
+		"aliases of dubbo-go": {reports: reportsOfBothColors(providerInventory("I", "Get", "Insure", "get", "insure"), providerInventory("I", "Get", "get")), want: "added method I.Insure"},
+		"unknown methods":     {reports: reportsOfBothColors(providerInventory("I"), providerInventory("I", "a"))},
 		"an interface that an outside caller uses": {
 			reports: reportsOfBothColors(none, providerInventory("Old"), report("gateway", sdk.Neutral, refers)), want: "removed interface Old (refused)", blue: lacksOld,
 		},

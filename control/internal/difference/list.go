@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"unicode"
+	"unicode/utf8"
 
 	"github.com/bluegreen-go/bluegreen/internal/inventory"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -104,7 +106,7 @@ func (c *Comparison) diffInterfaces(color sdk.Color) (all []Difference) {
 		if len(is.methods) == 0 || len(was.methods) == 0 {
 			continue
 		}
-		for _, method := range union(is.methods, was.methods) {
+		for _, method := range withoutAliases(union(is.methods, was.methods)) {
 			if isNew := slices.Contains(is.methods, method); isNew != slices.Contains(was.methods, method) {
 				d := Difference{Service: is.service, Change: addedOrRemoved(isNew), Kind: "method", Name: name + "." + method}
 				if !isNew {
@@ -115,6 +117,15 @@ func (c *Comparison) diffInterfaces(color sdk.Color) (all []Difference) {
 		}
 	}
 	return all
+}
+
+// withoutAliases removes each method that repeats another one with a small first letter. dubbo-go serves each method
+// under both names.
+func withoutAliases(methods []string) []string {
+	return slices.DeleteFunc(slices.Clone(methods), func(method string) bool {
+		first, size := utf8.DecodeRuneInString(method)
+		return unicode.IsLower(first) && slices.Contains(methods, string(unicode.ToUpper(first))+method[size:])
+	})
 }
 
 // refusalIfStillCalled returns a refusal if a process that stays refers to an interface or a service that the
