@@ -17,14 +17,14 @@ func TestHelp(t *testing.T) {
 		want           []string // in this order
 	}{
 		{line: "--help", unwanted: "--nacos", want: []string{
-			"\n  bluegreen channel create ", "\n  bluegreen apply ", "\n  bluegreen get ", "\n  bluegreen abort ",
-			"Start with these:   abort, apply, channel, get, promote, rollback\n", "\nFlags:\n", "--output", "--version",
+			"\n  bluegreen channel create ", "\n  bluegreen plan ", "\n  bluegreen apply ", "\n  bluegreen status ",
+			"\n  plan ", "\n  apply ", "\n  status ", "\n  promote ", "\n  abort ", "\n  rollback ", "\nFlags:\n", "--output", "--version",
 			"help commands ", "help connection ", "help environment ", "help exit-codes ",
 		}},
-		{line: "help", unwanted: "BLUE_GREEN_", want: []string{"\nCommands:\n", "--help", "\nMore help:\n"}},
+		{line: "help", unwanted: "BLUE_GREEN_", want: []string{"\nCommands for a release by plan:\n", "--help", "\nMore help:\n"}},
 		{line: "help commands", unwanted: "Available Commands", want: []string{
-			"Start with these:\n", "\n  abort ", "\n  apply ", "\n  channel ", "\n  get ", "\n  promote ", "\n  rollback ",
-			"\nRelease by plan:\n", "\n  plan ", "\nRelease manually:\n", "\n  close ", "\nObserve:\n", "\n  explain ", "\nTraffic rules:\n", "\n  gray ",
+			"Release by plan:\n", "\n  abort ", "\n  apply ", "\n  plan ", "\n  promote ", "\n  rollback ",
+			"\nRelease manually:\n", "\n  close ", "\nObserve:\n", "\n  explain ", "\nTraffic rules:\n", "\n  gray ",
 			"\nMessages and jobs:\n", "\n  mq ", "\nSet up:\n", "\n  version ",
 			"\nExtras:\n", "\n  check-traces ", "\n  lane ", "\n  line ", "\nFlags:\n", "--on-publish",
 		}},

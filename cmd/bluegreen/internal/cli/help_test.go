@@ -77,16 +77,35 @@ func TestHelpDescribesOnlyFlagsThatApply(t *testing.T) {
 	}
 }
 
-func TestOverviewNamesAllCommandsOnTwoScreens(t *testing.T) {
+func printHelp(t *testing.T, args ...string) string {
 	var out strings.Builder
-	Run(t.Context(), Environment{Out: &out, Err: &out}, []string{"--help"})
-	help := out.String()
+	Run(t.Context(), Environment{Out: &out, Err: &out}, args)
+	return out.String()
+}
+
+func TestOverviewHasTheCommandsOfAReleaseByPlan(t *testing.T) {
+	help := printHelp(t, "--help")
 	if lines := strings.Count(help, "\n"); lines > 48 || regexp.MustCompile(`.{81}`).MatchString(help) {
 		t.Errorf("got %d lines, want at most 48 with 80 columns:\n%s", lines, help)
 	}
+	rows := regexp.MustCompile(`(?m)^  ([a-z-]+)  +[A-Z]`).FindAllStringSubmatch(help, -1)
+	if len(rows) != 15 || rows[0][1] != "plan" || rows[2][1] != "status" {
+		t.Errorf("got the commands %q, want 15 that begin with plan, apply and status", rows)
+	}
+}
+
+func TestHelpCommandsNamesAllCommands(t *testing.T) {
+	help := printHelp(t, "help", "commands")
 	for _, c := range newTestRoot().Commands() {
-		if !c.Hidden && !regexp.MustCompile(`[ ,] `+c.Name()+`[,\n]`).MatchString(help) {
+		if !c.Hidden && !strings.Contains(help, "\n  "+c.Name()+" ") {
 			t.Errorf("the help lacks the command %s", c.Name())
 		}
+	}
+}
+
+func TestHelpListsTheFlagsForWaitsApart(t *testing.T) {
+	own, waits, _ := strings.Cut(printHelp(t, "apply", "--help"), "Flags for the waits")
+	if !strings.Contains(own, "--replace  ") || strings.Contains(own, "--quiet") || !strings.Contains(waits, "--quiet") {
+		t.Errorf("got\n%s\nand for the waits\n%s", own, waits)
 	}
 }

@@ -42,13 +42,14 @@ var helpSections = []struct {
 type commandGroup func(*session.Globals) []*cobra.Command
 
 const (
-	firstSectionTitle = "Start with these:"
 	setupSectionTitle = "Set up:"
 	extraSectionTitle = "Extras:"
 )
 
-// firstCommands are all that a first release needs. The help lists them before the others.
-var firstCommands = []string{"channel", "apply", "get", "promote", "abort", "rollback"}
+// firstCommands are all that a release by plan needs, in the order of need. The overview lists only these.
+var firstCommands = []string{
+	"plan", "apply", "status", "promote", "abort", "rollback", "pause", "resume", "retry", "run", "get", "report", "releases", "channel", "lint",
+}
 
 // extraCommands are listed as extras, which no release needs, although their packages belong to other sections.
 var extraCommands = []string{"lane", "check-traces"}
@@ -60,11 +61,9 @@ If a command was interrupted or timed out, run it again: it continues where it
 stopped.`
 
 const rootExamples = `bluegreen channel create checkout --services order,payment   # once
+bluegreen plan release.yaml      # what would change, and the risks
 bluegreen apply release.yaml     # release these services together
-bluegreen get checkout --watch   # watch the progress
-bluegreen promote checkout       # continue when the release waits for you
-bluegreen abort checkout         # all traffic to the old code at once
-bluegreen rollback checkout      # the old code on both colours, at any time`
+bluegreen status checkout        # trouble, progress, and what to do next`
 
 func newRoot(out *printer.Printer, open connect.Opener) *cobra.Command {
 	var showVersion bool
@@ -85,7 +84,6 @@ func newRoot(out *printer.Printer, open connect.Opener) *cobra.Command {
 	root.SetErr(out.Stderr)
 	root.SetFlagErrorFunc(usage.FlagError)
 	g := session.NewGlobals(root, out, open)
-	root.AddGroup(&cobra.Group{ID: firstSectionTitle, Title: firstSectionTitle})
 	for _, section := range helpSections {
 		root.AddGroup(&cobra.Group{ID: section.title, Title: section.title})
 		for _, commands := range section.groups {
@@ -97,17 +95,14 @@ func newRoot(out *printer.Printer, open connect.Opener) *cobra.Command {
 	}
 	addCompletion(root, g)
 	addHelpAndCompletionCommands(root)
-	usage.SetHelp(root, helpTopics)
+	usage.SetHelp(root, firstCommands, helpTopics)
 	usage.MakeFlagsLenient(root)
 	return root
 }
 
 // selectSection returns the title under which the help lists a command.
 func selectSection(command, packageSection string) string {
-	switch {
-	case slices.Contains(firstCommands, command):
-		return firstSectionTitle
-	case slices.Contains(extraCommands, command):
+	if slices.Contains(extraCommands, command) {
 		return extraSectionTitle
 	}
 	return packageSection

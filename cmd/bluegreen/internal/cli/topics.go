@@ -11,7 +11,7 @@ import (
 )
 
 var helpTopics = []usage.Topic{
-	{Name: "commands", Summary: "what each command does", Text: usage.DescribeCommands},
+	{Name: "commands", Summary: "all commands: manual steps, jobs, the panel", Text: usage.DescribeCommands},
 	{Name: "connection", Summary: "flags for Nacos: address, login and TLS", Text: describeConnection},
 	{Name: "environment", Summary: "environment variables", Text: describeEnvironment},
 	{Name: "exit-codes", Summary: "exit codes and output, for scripts", Text: describeExitCodes},

@@ -13,6 +13,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/exit"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/input"
+	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/usage"
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/internal/input/value"
 	"github.com/bluegreen-go/bluegreen/internal/shell"
@@ -52,6 +53,7 @@ func (w *WaitFlags) defineFlags(f *pflag.FlagSet, selected Flags) {
 		"abort-limit": FlagAbortLimit, "poll": FlagPoll,
 	} {
 		f.Lookup(name).Hidden = selected&flag == 0
+		usage.MarkWaitFlag(f.Lookup(name))
 	}
 }
 

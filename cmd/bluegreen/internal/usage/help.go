@@ -12,6 +12,7 @@ import (
 // Annotations that control the help.
 const (
 	globalFlagsKey    = "bluegreen/global-flags" // of a command: the global flags that it uses
+	waitFlagKey       = "bluegreen/wait"         // of a flag: it changes how a command waits for processes
 	connectionFlagKey = "bluegreen/connection"   // of a global flag: it selects or configures Nacos
 )
 
@@ -39,12 +40,29 @@ func isConnectionFlag(f *pflag.Flag) bool {
 	return isMarked
 }
 
+// MarkWaitFlag makes the help list a flag under the heading for waits.
+func MarkWaitFlag(f *pflag.Flag) { f.Annotations = map[string][]string{waitFlagKey: nil} }
+
+// writeLocalFlags writes the flags of a command, and then those for waits.
+func writeLocalFlags(b *strings.Builder, cmd *cobra.Command) {
+	own, waits := pflag.NewFlagSet("", pflag.ContinueOnError), pflag.NewFlagSet("", pflag.ContinueOnError)
+	cmd.LocalFlags().VisitAll(func(f *pflag.Flag) {
+		if _, isForWaits := f.Annotations[waitFlagKey]; isForWaits {
+			waits.AddFlag(f)
+		} else {
+			own.AddFlag(f)
+		}
+	})
+	writeSection(b, "Flags:", own.FlagUsages())
+	writeSection(b, "Flags for the waits for processes (the defaults suit most fleets):", waits.FlagUsages())
+}
+
 // formatHelp returns the help of a command, from the usage line on.
 func formatHelp(cmd *cobra.Command) string {
 	var b strings.Builder
 	writeUsageAndExamples(&b, cmd)
 	writeSubcommands(&b, cmd)
-	writeSection(&b, "Flags:", cmd.LocalFlags().FlagUsages())
+	writeLocalFlags(&b, cmd)
 	writeGlobalFlags(&b, cmd)
 	if cmd.HasAvailableSubCommands() {
 		fmt.Fprintf(&b, "\nUse \"%s COMMAND --help\" for more information about a command.\n", cmd.CommandPath())

@@ -20,13 +20,13 @@ type Topic struct {
 	Text          func(root *cobra.Command) string
 }
 
-// SetHelp gives root a short overview as its help, and all other commands their full help. It makes the command help,
-// which root must have, print the topics too.
-func SetHelp(root *cobra.Command, topics []Topic) {
+// SetHelp gives root an overview of the first commands as its help, and all other commands their full help. It makes
+// the command help, which root must have, print the topics too.
+func SetHelp(root *cobra.Command, first []string, topics []Topic) {
 	root.SetUsageFunc(func(cmd *cobra.Command) error {
 		text := formatHelp(cmd)
 		if cmd == root {
-			text = formatOverview(root, topics)
+			text = formatOverview(root, first, topics)
 		}
 		_, err := io.WriteString(cmd.OutOrStderr(), text)
 		return err
@@ -62,20 +62,17 @@ func printHelp(root *cobra.Command, topics []Topic, args []string) error {
 	return exit.Usagef("help: unknown command or topic %q%s", args[0], suggestSimilarWords(args[0], append(known, commandNames(root)...)))
 }
 
-func formatOverview(root *cobra.Command, topics []Topic) string {
+func formatOverview(root *cobra.Command, first []string, topics []Topic) string {
 	var b, commands, topicLines strings.Builder
-	for _, group := range root.Groups() {
-		var names []string
-		for _, c := range commandsOf(root, group.ID) {
-			names = append(names, c.Name())
-		}
-		commands.WriteString(FormatRow(fmt.Sprintf("  %-20s", group.Title), strings.Join(names, ", ")))
+	for _, name := range first {
+		c, _, _ := root.Find([]string{name})
+		commands.WriteString(FormatRow(fmt.Sprintf("  %-10s", c.Name()), c.Short))
 	}
 	for _, topic := range topics {
 		topicLines.WriteString(FormatRow(fmt.Sprintf("  %s help %-13s", root.Name(), topic.Name), topic.Summary))
 	}
 	writeUsageAndExamples(&b, root)
-	writeSection(&b, "Commands:", commands.String())
+	writeSection(&b, "Commands for a release by plan:", commands.String())
 	writeSection(&b, "Flags:", describeFlags(root, func(f *pflag.Flag) bool {
 		return root.PersistentFlags().Lookup(f.Name) == nil || UsesGlobalFlag(root, f.Name)
 	}))
