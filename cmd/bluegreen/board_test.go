@@ -82,7 +82,7 @@ func TestWatchRelease(t *testing.T) {
 		lines.checkLogOutput(t)
 		screen.checkTerminalOutput(t)
 		values.checkJSONOutput(t)
-		out := d.mustRun("get checkout")
+		out := d.mustRun("get checkout --verbose")
 		for _, want := range []string{"release r1 is completed", "✓  15", "v2 ×2", "Events", "health: no evidence: there are no requests"} {
 			if !strings.Contains(out, want) {
 				t.Errorf("want %q in\n%s", want, out)

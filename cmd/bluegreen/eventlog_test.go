@@ -10,7 +10,6 @@ import (
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/cli"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/exit"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/printer"
-	"github.com/bluegreen-go/bluegreen/control/run"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -45,7 +44,7 @@ func TestApplyPrintsOneLinePerEvent(t *testing.T) {
 				if got := strings.Count(log, "  ann@desk  "); got != 4 {
 					t.Errorf("got %d lines of the operator, want the start and 3 confirmations:\n%s", got, log)
 				}
-				if got := strings.Count(log, "  runner  ") - strings.Count(log, "runner  the hold") - strings.Count(log, "runner  skips ") - strings.Count(log, run.LastChance); got != 17 {
+				if got := strings.Count(log, "  runner  ") - strings.Count(log, "runner  the hold") - strings.Count(log, "runner  skips ") - strings.Count(log, "runner  last chance"); got != 17 {
 					t.Errorf("got %d lines for 17 steps:\n%s", got, log)
 				}
 				checkContainsAll(t, log, "runner  skips the baseline, the load test", "waits for an operator to accept blue\n", "\nnext: bluegreen promote checkout (the plan asks you")

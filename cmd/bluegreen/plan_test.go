@@ -50,7 +50,7 @@ func TestApply(t *testing.T) {
 		<-time.After(time.Minute)
 		file := writePlanFile(t, manualPlan)
 		d.mustRun("channel create checkout --services order,payment")
-		if out := d.mustRun("plan " + file); !strings.Contains(out, "blue 1% and green 99%") || !strings.Contains(out, "hold 1m0s") {
+		if out := d.mustRun("plan -v " + file); !strings.Contains(out, "blue 1% and green 99%") || !strings.Contains(out, "hold 1m0s") {
 			t.Errorf("plan shows\n%s", out)
 		}
 		d.expectExit("status checkout", exit.Failed, "no release")

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -26,10 +27,13 @@ func TestPlan(t *testing.T) {
 		if out := d.mustRun("plan " + file); !strings.Contains(out, "order, payment is not measured yet") || strings.Contains(out, "too low") {
 			t.Errorf("want unknown traffic in a new channel, got\n%s", out)
 		}
-		checkContainsAll(t, d.mustRun("plan "+file), "\n2   baseline: ", "  last watch: ", "if a deployment takes ")
+		checkContainsAll(t, d.mustRun("plan --verbose "+file), "\n2   baseline: ", "  last watch: ", "assumes that a deployment takes ")
 		<-time.After(3 * time.Minute)
-		out := d.mustRun("plan " + file)
-		for _, want := range []string{"operator decisions: 3 times", "or ask an operator", "drained after", "hold 1m0s", "drain.hold: 0s is shorter than", "send up to 0.99%", "before the step: headroom\n", "  split, health\n", "too low for the health gate"} {
+		if out := d.mustRun("plan " + file); strings.Count(out, "\n") > 30 || !regexp.MustCompile(`(?s)^apply would begin.*\nrisks\n.*\nduration: .*\nPHASE `).MatchString(out) {
+			t.Errorf("want the outlook, the risks, the duration and the phases on one screen, got\n%s", out)
+		}
+		out := d.mustRun("plan --verbose " + file)
+		for _, want := range []string{"for an operator (3 times)", "or ask an operator", "drained after", "hold 1m0s", "drain.hold: 0s is shorter than", "send up to 0.99%", "before the step: headroom\n", "  split, health\n", "too low for the health gate"} {
 			if !strings.Contains(out, want) {
 				t.Errorf("want %q in\n%s", want, out)
 			}

@@ -32,12 +32,12 @@ func TestJobsAreCancelledRepeatedAndOvertaken(t *testing.T) {
 		<-time.After(time.Minute)
 		d.mustRun("channel create checkout --services order,payment")
 		first, second := writeVersionPlan(t, "r1", "v2", ""), writeVersionPlan(t, "r2", "v3", "")
-		checkContainsAll(t, d.applyAndCancel(first), "risk: ramp.steps: the ramp has no steps", "deploy to blue by hand (30s)\n    next: bluegreen promote checkout",
+		checkContainsAll(t, d.applyAndCancel(first), "risk: ramp.steps: the ramp has no steps", "deploy to blue by hand\n    next: bluegreen promote checkout",
 			"blue is drained, green has 100% on the old code", "nothing watches", "follow it with: bluegreen run checkout", "in another terminal")
 		d.expectExit("apply --wait 1h "+writeVersionPlan(t, "r1", "v3", ""), exit.Refused, `deploy.version is "v2", and this plan has "v3"`, "new name")
 		d.run("promote checkout")
 		checkContainsAll(t, d.applyAndCancel(writeVersionPlan(t, "r1", "v2", "note: edited\n")), "warning: the plan was edited",
-			"(30s)\n    order/blue", "remedy: check that the deployment restarts")
+			"deploy the new code to blue (40s)\n    order/blue", "remedy: check that the deployment restarts")
 
 		if _, _, log := d.run("apply --wait 1m " + second); !strings.Contains(strings.Split(log, "\n")[0], "no process runs release r1") || strings.Contains(log, "Nacos") {
 			t.Errorf("want the missing runner in the first line, and no word about Nacos:\n%s", log)

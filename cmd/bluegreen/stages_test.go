@@ -55,7 +55,7 @@ func TestPlanStagesRunInOrder(t *testing.T) {
 		d.expectExit("apply --stage production "+file, exit.Failed, "stage pre: ", "no release")
 		d.expectExit("apply --stage prod "+file, exit.Usage, `stage "prod"`, `["pre" "production"]`)
 		d.mustRun("apply --dry-run " + file)
-		out := d.mustRun("plan " + file)
+		out := d.mustRun("plan --verbose " + file)
 		for _, want := range []string{"stage pre, channel rehearsal\n", "blue 50% and green 50% ", "stage production, channel checkout\n", "blue 1% and green 99% "} {
 			if !strings.Contains(out, want) {
 				t.Errorf("want %q in\n%s", want, out)

@@ -1,8 +1,6 @@
 package foresight
 
 import (
-	"time"
-
 	"github.com/bluegreen-go/bluegreen/control/internal/response"
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/control/run"
@@ -21,23 +19,11 @@ func previewTimeline(p plan.Plan, e Estate) *timeline.Timeline {
 	if e.Jitter > sdk.DefaultJitter { // the timeline does not know the longer delay of a large fleet
 		p.Jitter = e.Jitter
 	}
-	in := timeline.Input{Now: e.Now, Traffic: e.Traffic, Reports: e.Reports}
+	in := timeline.Input{Now: e.Now, Traffic: e.Traffic, Deployment: e.Deployment}
 	if e.replacesRelease() {
 		in.Status = &store.Status{Channel: e.Channel}
 	}
-	if deploysManyServices(&p, e) {
-		in.Deployment = p.Deploy.Warm + slowestStart
-	}
 	return run.Preview(&p, in)
-}
-
-// slowestStart is the assumed time of a deployment of many services, which waits for the slowest one.
-const slowestStart = 30 * time.Second
-
-// deploysManyServices reports whether a release likely has a service that is quiet, and one that starts slowly.
-func deploysManyServices(p *plan.Plan, e Estate) bool {
-	const few = 5
-	return e.Channel != nil && len(deployedServices(p, e.Channel.Services)) > few
 }
 
 // addSteps sums up the documents and the timeline for each step of the plan. ch has the rules before the first document.
@@ -57,6 +43,9 @@ func (f *Forecast) addSteps(p *plan.Plan, ch *sdk.Channel, docs []Document) {
 		s.AtLeast += part.AtLeast
 		if part.Progress == timeline.Skipped {
 			*s = Foreseen{Step: s.Step, WaitsFor: "skipped: fewer requests than startRate"}
+		}
+		if s.Kind == plan.DeployTo {
+			f.Deployment = part.Likely
 		}
 		if part.IsManual {
 			f.People++

@@ -21,3 +21,23 @@ func TestForecastOfAReplacementHasNoLoadTest(t *testing.T) {
 		}
 	}
 }
+
+func TestForecastSpansTheHoldsOfThePlan(t *testing.T) {
+	const head = "{apiVersion: bluegreen/v1, channel: checkout, release: r, first: blue, deploy: {command: x}, verify: {hold: 1m}, "
+	fixed := mustLook(t, head+"ramp: {steps: [10, 50], hold: 30s}}", Estate{})
+	automatic := mustLook(t, head+"ramp: {steps: [10, 50], hold: 30s, maxHold: 4m}}", Estate{})
+	const steps, quietServices = 2 * (4*time.Minute - 30*time.Second), 4*time.Minute - time.Minute
+	if fixed.AtMost != fixed.Likely || automatic.Likely != fixed.Likely || automatic.AtMost != fixed.Likely+steps+quietServices {
+		t.Errorf("got %s to %s with fixed holds, and %s to %s with automatic ones", fixed.Likely, fixed.AtMost, automatic.Likely, automatic.AtMost)
+	}
+}
+
+func TestForecastTakesADeploymentFromTheLastRelease(t *testing.T) {
+	first, later := mustLook(t, tutorialPlan, Estate{}), mustLook(t, tutorialPlan, Estate{Deployment: 3 * time.Minute})
+	if want := first.Likely + 2*(3*time.Minute-first.Deployment); later.Likely != want || later.Deployment != 3*time.Minute {
+		t.Errorf("got %s with deployments of %s, want %s", later.Likely, later.Deployment, want)
+	}
+	if got, want := later.Timeline.Assumes.String(), "a deployment takes 3m0s, as in the last release"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

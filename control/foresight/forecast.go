@@ -26,7 +26,7 @@ type Estate struct {
 	// Neutral is the number of reporting processes without a colour, by service of the channel.
 	Neutral map[string]int
 	// Traffic is the number of requests per second, by service of the channel. [Look] assumes a rate if it is nil,
-	// and for services whose Reports have no measurement yet.
+	// and for services whose Reports have no measurement yet. The rate selects the steps, and no hold depends on it.
 	Traffic map[string]float64
 	// HasGroups means that a service of the channel has consumers, and that there has been a migration
 	// to consumer groups for each colour.
@@ -47,6 +47,8 @@ type Estate struct {
 	ListedAddresses map[string][]string
 	// Setup is the result of [store.Store.ReadSetup]. It adds the facts that the other fields lack.
 	Setup *setup.Snapshot
+	// Deployment is the time of one deployment in the last release, see [run.Record.DeploymentTime]; 0: unknown.
+	Deployment time.Duration
 	// Now is the time at which the release would begin; zero: time windows are not checked.
 	Now time.Time
 
@@ -61,16 +63,19 @@ type Forecast struct {
 	// AtLeast is the minimum duration of the release. It assumes that every process follows at once
 	// and that deployments take no time.
 	AtLeast time.Duration `json:"atLeast"`
-	// Likely is the time of the Timeline, with an assumed time for deployments and none for operators.
-	Likely    time.Duration `json:"likely"`
-	Documents int           `json:"documents"`
-	People    int           `json:"people"`             // how often the release waits for an operator
-	Begins    time.Time     `json:"begins,omitzero"`    // when the next window opens; zero: at once
-	Closes    time.Time     `json:"closes,omitzero"`    // when that window closes; zero: never
-	Risks     []Risk        `json:"risks,omitempty"`    // those of the gate health, then in the order of the plan
-	FirstOut  time.Duration `json:"firstOut,omitempty"` // minimum time from the beginning until the first colour has its certificate
-	// Detects says what the gate health can detect during the ramp at the present traffic; "" if that is
-	// unknown or nothing.
+	// Likely is the duration if each automatic hold ends as early as it may, and AtMost if each lasts as long as it
+	// may. Both assume that nothing goes wrong, that each deployment takes Deployment, and no time for operators.
+	Likely     time.Duration `json:"likely"`
+	AtMost     time.Duration `json:"atMost"`
+	Deployment time.Duration `json:"deployment"`
+	Documents  int           `json:"documents"`
+	People     int           `json:"people"`             // how often the release waits for an operator
+	Begins     time.Time     `json:"begins,omitzero"`    // when the next window opens; zero: at once
+	Closes     time.Time     `json:"closes,omitzero"`    // when that window closes; zero: never
+	Risks      []Risk        `json:"risks,omitempty"`    // those of the gate health, then in the order of the plan
+	FirstOut   time.Duration `json:"firstOut,omitempty"` // minimum time from the beginning until the first colour has its certificate
+	// Detects says what the gate health can detect in the changed services during the ramp, at the present
+	// traffic; "" if that is unknown or nothing.
 	Detects string `json:"detects,omitempty"`
 	// Assumes says which traffic is unknown, and which rate the forecast uses for it; "" if all is measured.
 	Assumes string `json:"assumes,omitempty"`
@@ -115,9 +120,9 @@ func Look(p *plan.Plan, e Estate) (*Forecast, error) {
 		return nil, err
 	}
 	e.Jitter = cmp.Or(p.Jitter, e.Jitter)
-	e, assumes := estimateTraffic(p, e)
+	e, assumes := estimateTraffic(e)
 	t := previewTimeline(*p, e)
-	f := &Forecast{Timeline: t, Coverage: e.Coverage, Likely: t.Left, Assumes: assumes.String(), assumesMessage: assumes}
+	f := &Forecast{Timeline: t, Coverage: e.Coverage, Likely: t.Left, AtMost: t.LeftAtMost, Assumes: assumes.String(), assumesMessage: assumes}
 	f.addSteps(p, ch, docs)
 	detects, healthRisks := forecastFaultDetection(p, e)
 	f.Detects, f.detectsMessage = detects.String(), detects
@@ -224,8 +229,8 @@ func (f *Forecast) applyTimeWindows(caps plan.Caps, now time.Time) []Risk {
 		return nil
 	}
 	f.Closes = closes
-	if room := closes.Sub(begins); f.Likely > room {
-		return []Risk{newRisk("caps.windows", riskWindowTooShort.New(f.AtLeast, f.Likely, room.Round(time.Minute)), remedyBeginEarlier.New())}
+	if room := closes.Sub(begins); f.AtMost > room {
+		return []Risk{newRisk("caps.windows", riskWindowTooShort.New(f.AtLeast, f.AtMost, room.Round(time.Minute)), remedyBeginEarlier.New())}
 	}
 	return nil
 }

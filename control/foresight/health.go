@@ -1,16 +1,17 @@
 package foresight
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/bluegreen-go/bluegreen/control/gate"
 	"github.com/bluegreen-go/bluegreen/control/internal/message"
-	"github.com/bluegreen-go/bluegreen/control/internal/ramp"
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/internal/input/value"
 )
 
-// forecastFaultDetection says what the gate health can detect during the ramp, and returns the risks of that gate.
+// forecastFaultDetection says what the gate health can detect in the changed services during the ramp, and
+// returns the risks of that gate.
 func forecastFaultDetection(p *plan.Plan, e Estate) (detects message.Message, found []Risk) {
 	h := p.Health()
 	if h == nil {
@@ -27,53 +28,57 @@ func forecastFaultDetection(p *plan.Plan, e Estate) (detects message.Message, fo
 	if e.Traffic == nil {
 		return detects, found
 	}
-	var best, worst detectionLimit
+	measured := slices.DeleteFunc(changedServices(p, e), func(service string) bool { return slices.Contains(e.assumedServices, service) })
+	var limits []detectionLimit
 	var none []string
-	for _, service := range e.Channel.Services {
-		if slices.Contains(e.assumedServices, service) {
-			continue
-		}
-		d := detectionLimit{service, e.Traffic[service], detectableFailures(*p, e, service)}
-		if d.minFailureRate == 0 {
+	for _, service := range measured {
+		rate := e.Traffic[service]
+		if least := gate.Detectable(p, service, rate, len(e.Channel.Services)); least > 0 {
+			limits = append(limits, detectionLimit{service, rate, least})
+		} else {
 			none = append(none, service)
-			continue
-		}
-		if best.minFailureRate == 0 || d.minFailureRate < best.minFailureRate {
-			best = d
-		}
-		if d.minFailureRate > worst.minFailureRate {
-			worst = d
 		}
 	}
 	switch {
-	case best.minFailureRate == 0 && len(e.assumedServices) == 0:
-		return detects, append(found, newRisk("ramp", riskTooLittleTraffic.New(), remedyMoreTraffic.New(), remedyUpdateSDK.New()))
-	case len(none) > 0:
+	case len(none) == 0:
+	case busiestRate(e) == 0, len(none) == len(e.Channel.Services):
+		found = append(found, newRisk("ramp", riskTooLittleTraffic.New(), remedyMoreTraffic.New(), remedyUpdateSDK.New()))
+	default:
 		found = append(found, newRisk("ramp", riskTooLittleServiceTraffic.New(value.Or(none...)), remedyMoreTraffic.New()))
 	}
-	if best.minFailureRate == 0 {
-		return detects, found
+	if detects = describeLimits(limits); !detects.IsZero() && p.Ramp.MaxHold > 0 {
+		detects = detectionTextLongestHolds.New(detects)
 	}
-	if worst.minFailureRate > best.minFailureRate {
-		return detectionTextTwoServices.New(best.describe(), worst.describe()), found
-	}
-	return detectionTextOneService.New(best.describe()), found
+	return detects, found
 }
 
-// detectableFailures is [gate.Detectable] with the holds that the service gets next to the others.
-func detectableFailures(p plan.Plan, e Estate, service string) float64 {
-	const usualLastStep = 0.5
-	rate, isChanged := e.Traffic[service], p.Deploys(service) || p.IsConfigOnly()
-	isAwaited := isChanged && rate*p.Ramp.MaxHold.Seconds() >= ramp.QuietRate*plan.AutoMaxHold.Seconds() && rate >= ramp.QuietRate
-	part := rate / max(busiestRate(e), ramp.QuietRate)
-	if work := (ramp.Work{Rate: rate, OfBusiest: part, OfBusiestChanged: part}); !isChanged || !work.SetsPace(usualLastStep, 1) {
-		p.Ramp.MaxHold = 0
+// describeLimits names the lowest and the highest limit; zero if there is none.
+func describeLimits(limits []detectionLimit) message.Message {
+	if len(limits) == 0 {
+		return message.Message{}
 	}
-	least := gate.Detectable(&p, service, rate, len(e.Channel.Services))
-	if isAwaited && (least == 0 || least > ramp.QuietFailures) {
-		return ramp.QuietFailures
+	byRate := func(x, y detectionLimit) int { return cmp.Compare(x.minFailureRate, y.minFailureRate) }
+	best, worst := slices.MinFunc(limits, byRate), slices.MaxFunc(limits, byRate)
+	if worst.minFailureRate > best.minFailureRate {
+		return detectionTextTwoServices.New(best.describe(), worst.describe())
 	}
-	return least
+	return detectionTextOneService.New(best.describe())
+}
+
+// changedServices returns the services of the channel that the plan may change. A listed version that all processes
+// of a service run is no change.
+func changedServices(p *plan.Plan, e Estate) []string {
+	return slices.DeleteFunc(slices.Clone(e.Channel.Services), func(service string) bool {
+		wanted, isListed := p.Deploy.Versions[service]
+		var running []string
+		for i := range e.Reports {
+			if id := &e.Reports[i].Identity; id.Service == service && id.Lane == "" {
+				running = append(running, id.Version)
+			}
+		}
+		keepsVersion := isListed && slices.Equal(slices.Compact(running), []string{wanted})
+		return len(p.Config) == 0 && (keepsVersion || !p.Deploys(service))
+	})
 }
 
 // detectionLimit is the lowest part of failed requests that a ramp detects in a service.

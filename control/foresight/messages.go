@@ -17,11 +17,11 @@ var (
 	riskStartWithKey               = message.Declare("risk.start-with-key", "the key %s selects the users, so the ramp begins with 1 in %d users: they may send no requests, or very many")
 	riskManyWeightChanges          = message.Declare("risk.many-weight-changes", "the weights change %d times: callers without the SDK reconnect after each change")
 	riskNoWindow                   = message.Declare("risk.no-window", "no time window opens within eight days: no step can begin")
-	riskWindowTooShort             = message.Declare("risk.window-too-short", "the release takes at least %s and probably %s, but the time window closes after %s: the remaining steps wait for the next window")
+	riskWindowTooShort             = message.Declare("risk.window-too-short", "the release takes at least %s and up to %s, but the time window closes after %s: the remaining steps would wait for the next window")
 	riskHealthOff                  = message.Declare("risk.health-off", "the health gate is off: new code that fails or is slow gets all traffic")
 	riskToleranceForUnknownService = message.Declare("risk.unknown-tolerance-service", "the health gate has a tolerance for %s, which is not in the channel")
 	riskTooLittleTraffic           = message.Declare("risk.too-little-traffic", "the reported traffic is too low for the health gate to detect a fault before the new code has all requests")
-	riskTooLittleServiceTraffic    = message.Declare("risk.too-little-service-traffic", "the reported traffic is too low for the health gate to detect a fault in %s")
+	riskTooLittleServiceTraffic    = message.Declare("risk.too-little-service-traffic", "the reported traffic is too low for the health gate to detect a fault in %s before the new code has all requests")
 	riskInconsistentSubscription   = message.Declare("risk.uneven-topic", "%s: %d of %d processes in group %s do not subscribe to topic %s, but are assigned some of its queues: messages in these queues are delayed until those processes stop")
 )
 
@@ -45,9 +45,10 @@ var (
 
 // Texts of [Forecast.Detects].
 var (
-	detectionTextOneService  = message.Declare("detects.one-service", "the ramp probably stops new code that fails %s")
-	detectionTextTwoServices = message.Declare("detects.two-services", "the ramp probably stops new code that fails %s, or %s")
-	detectionTextFailureRate = message.Declare("detects.failure-rate", "%g %% in %s (%s requests per second)")
+	detectionTextOneService   = message.Declare("detects.one-service", "the ramp probably stops new code that fails %s")
+	detectionTextTwoServices  = message.Declare("detects.two-services", "the ramp probably stops new code that fails %s, or %s")
+	detectionTextLongestHolds = message.Declare("detects.longest-holds", "%s, if each hold lasts as long as it may")
+	detectionTextFailureRate  = message.Declare("detects.failure-rate", "%g %% in %s (%s requests per second)")
 )
 
 // Conditions for the end of a step.

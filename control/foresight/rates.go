@@ -9,8 +9,6 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/internal/message"
-	"github.com/bluegreen-go/bluegreen/control/internal/ramp"
-	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -26,13 +24,12 @@ const (
 var (
 	textUnknownTraffic = message.Declare("assumes.unknown", "the traffic is unknown, so the forecast assumes %s requests a second")
 	textUnmeasured     = message.Declare("assumes.unmeasured", "the traffic of %s is not measured yet (that takes up to two minutes), so the forecast assumes %s requests a second")
-	textQuiet          = message.Declare("assumes.quiet", "it also assumes that one of the changed services gets only one request in ten seconds")
 	textUnreported     = message.Declare("assumes.unreported", "no SDK measures the traffic of %s, so the forecast assumes %s requests a second")
 )
 
 // estimateTraffic returns the estate with a rate for each service, and says which rates are assumed. A process that
 // is still measuring counts like the others of its service, and a service without a measurement like the busiest one.
-func estimateTraffic(p *plan.Plan, e Estate) (Estate, message.Message) {
+func estimateTraffic(e Estate) (Estate, message.Message) {
 	if e.Traffic == nil {
 		e.Traffic = map[string]float64{"": assumedRate}
 		if e.Channel != nil {
@@ -70,17 +67,9 @@ func estimateTraffic(p *plan.Plan, e Estate) (Estate, message.Message) {
 		}
 	}
 	assume(textUnmeasured, unmeasured)
-	if pending := deployedServices(p, unmeasured); len(pending) > 0 && deploysManyServices(p, e) {
-		e.Traffic[pending[0]] = ramp.QuietRate
-		texts = append(texts, textQuiet.New())
-	}
 	assume(textUnreported, external)
 	e.assumedServices = slices.Concat(unmeasured, external)
 	return e, message.Join(texts...)
-}
-
-func deployedServices(p *plan.Plan, services []string) []string {
-	return slices.DeleteFunc(slices.Clone(services), func(service string) bool { return !p.Deploys(service) })
 }
 
 // countMeasurements counts the reports of a service by what they say about its traffic.

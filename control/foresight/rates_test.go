@@ -3,10 +3,12 @@ package foresight
 import (
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/coverage"
 	"github.com/bluegreen-go/bluegreen/internal/census"
 	"github.com/bluegreen-go/bluegreen/internal/inventory"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -118,41 +120,39 @@ func TestForecastUsesTheRandomDelayOfALargeFleet(t *testing.T) {
 	}
 }
 
-// An automatic hold waits for 150 requests of each kind of work that sets the pace.
-func TestForecastCountsEachKindOfWork(t *testing.T) {
-	const head = "{apiVersion: bluegreen/v1, channel: checkout, release: r, first: blue, deploy: {command: x}, ramp: {steps: [25], hold: auto}, "
-	likely := func(field, kind string, perProcess float64) time.Duration {
-		e := newShop([4]float64{10, 10, 10, 10})
-		for _, r := range e.Reports[2:4] {
-			r.Sections[census.Section] = []json.RawMessage{fmt.Appendf(nil, `{"work": [{"r": 10}, {"k": %q, "n": "books", "r": %g}]}`, kind, perProcess)}
-			if kind == sdk.KindMQ {
-				e.Traffic["payment"] += perProcess
-			}
-		}
-		return mustLook(t, head+field+": {ramp: true}}", e).Likely
-	}
-	const longer = (150 - 34) * time.Second // at one a second, against the cold start of the calls
-	for _, c := range []struct {
-		field, kind string
-		perProcess  float64
-		want        time.Duration
+func TestCountedCallersReplaceTheGuessOfTheCallGraph(t *testing.T) {
+	for name, tt := range map[string]struct {
+		order coverage.Service
+		gaps  []coverage.Gap
+		want  bool
 	}{
-		{"messages", sdk.KindMQ, 2, longer}, {"jobs", sdk.KindJob, 2, longer}, {"messages", sdk.KindMQ, 0.5, 0}, {"jobs", sdk.KindMQ, 2, 0},
+		"an entry":         {order: coverage.Service{IsExamined: true}},
+		"not yet examined": {want: true},
+		"weighted callers": {order: coverage.Service{IsExamined: true, HasWeightedCallers: true}, want: true},
+		"unknown callers":  {order: coverage.Service{IsExamined: true}, gaps: []coverage.Gap{{Kind: census.PlainCallers}}, want: true},
 	} {
-		if got := likely(c.field, c.kind, c.perProcess) - likely(c.field, c.kind, 0); got != c.want {
-			t.Errorf("%+v: the work adds %s, want %s", c, got, c.want)
+		e := newShop([4]float64{10, 10, 10, 10})
+		e.Reports = e.Reports[:4] // no reporting service calls order
+		e.Coverage = coverage.Coverage{Services: []coverage.Service{tt.order, {IsExamined: true}}, Gaps: tt.gaps}
+		if got := e.mayHavePlainCallers(); got != tt.want {
+			t.Errorf("%s: got %t, want %t", name, got, tt.want)
 		}
 	}
 }
 
-func TestForecastWaitsForAQuietServiceOnlyIfItChanges(t *testing.T) {
-	likely := func(services string) time.Duration {
-		const text = "{apiVersion: bluegreen/v1, channel: checkout, release: r, first: blue, deploy: {command: x, services: [%s]}, ramp: {startRate: 1, steps: doubling, hold: auto}}"
-		return mustLook(t, fmt.Sprintf(text, services), newShop([4]float64{10, 10, 0.05, 0.05})).Likely
-	}
-	both, busy, quiet := likely("order, payment"), likely("order"), likely("payment")
-	if both < busy+90*time.Second || both > busy+3*time.Minute || quiet >= both {
-		t.Errorf("got %s for both, %s for the busy and %s for the quiet service, want about two minutes for the quiet one, and a shorter ramp without the busy one", both, busy, quiet)
+func TestForecastSpeaksOnlyOfChangedServices(t *testing.T) {
+	const head = "{apiVersion: bluegreen/v1, channel: checkout, release: r, first: blue, ramp: {steps: [50], hold: auto}, deploy: {command: x, %s}}"
+	for _, deploy := range []string{"services: [payment]", "versions: {payment: v2}", "versions: {order: v1, payment: v2}"} {
+		e := newShop([4]float64{0, 0, 1, 1})
+		for i := range e.Reports {
+			e.Reports[i].Identity.Version = "v1"
+		}
+		e.HasGroups, e.Reports[0].Messages.Consumers = true, make([]sdk.Consumer, 1)
+		f := mustLook(t, fmt.Sprintf(head, deploy), e)
+		risks := slices.DeleteFunc(f.Risks, func(r Risk) bool { return r.Field != "ramp" })
+		if !strings.Contains(f.Detects, "in payment") || strings.Contains(f.Detects, "order") || len(risks) > 0 {
+			t.Errorf("%s: got %q and the risks %q, want only what the ramp detects in payment", deploy, f.Detects, risks)
+		}
 	}
 }
 

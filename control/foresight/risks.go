@@ -5,9 +5,11 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/coverage"
 	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/control/internal/reporting"
 	"github.com/bluegreen-go/bluegreen/control/plan"
+	"github.com/bluegreen-go/bluegreen/internal/census"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -53,12 +55,34 @@ func (r Risk) String() string {
 const maxWeightChanges = 10
 
 func findRisks(p *plan.Plan, e Estate) []Risk {
-	hasPlainCallers := e.Channel == nil || len(e.Reports) == 0 || len(e.External) > 0 || reporting.MayHavePlainCallers(e.Channel, e.Reports)
+	hasPlainCallers := e.mayHavePlainCallers()
 	found := slices.Concat(setupRisks(p, e), channelRisks(p, e), holdTimeRisks(p, e, hasPlainCallers))
 	if hasPlainCallers {
 		found = append(found, weightRisks(p)...)
 	}
 	return slices.Concat(found, startRisks(p, e, hasPlainCallers), gateRisks(p, e))
+}
+
+// mayHavePlainCallers reports whether callers may follow only the weights of instances. Processes that have counted
+// their callers know that; until then, the call graph gives a hint.
+func (e Estate) mayHavePlainCallers() bool {
+	services := e.Coverage.Services
+	switch {
+	case e.Channel == nil, len(e.Reports) == 0, len(e.External) > 0:
+		return true
+	case len(services) == 0, slices.ContainsFunc(services, func(s coverage.Service) bool { return !s.IsExamined }):
+		return reporting.MayHavePlainCallers(e.Channel, e.Reports)
+	}
+	return slices.ContainsFunc(services, func(s coverage.Service) bool { return s.HasWeightedCallers }) ||
+		slices.ContainsFunc(e.Coverage.Gaps, func(g coverage.Gap) bool { return g.Kind == census.PlainCallers })
+}
+
+// changesConsumer reports whether a changed service has consumers. Without reports, any service may have them.
+func changesConsumer(p *plan.Plan, e Estate) bool {
+	changed := changedServices(p, e)
+	return len(e.Reports) == 0 || slices.ContainsFunc(e.Reports, func(r sdk.Report) bool {
+		return len(r.Messages.Consumers) > 0 && slices.Contains(changed, r.Identity.Service)
+	})
 }
 
 func channelRisks(p *plan.Plan, e Estate) (found []Risk) {
@@ -68,7 +92,7 @@ func channelRisks(p *plan.Plan, e Estate) (found []Risk) {
 	if e.Channel.IsActive() {
 		found = append(found, newRisk("channel", riskReleaseInProgress.New(), remedyWaitOrReplace.New()))
 	}
-	if e.HasGroups {
+	if e.HasGroups && changesConsumer(p, e) {
 		found = append(found, newRisk("ramp", riskBacklog.New(message.Color(p.First)), remedyPauseForBacklog.New()))
 	}
 	return found

@@ -131,6 +131,8 @@ func (h *Health) String() string {
 		parts = append(parts, h.Findings[0].String())
 	case h.State == Different:
 		parts = append(parts, "different: "+h.Findings[0].String())
+	case len(h.Findings) > 0 && h.Findings[0].IsOfBystander:
+		parts = append(parts, "undecided, while a service that has nothing to do with the release looks worse: "+h.Findings[0].String())
 	case len(h.Findings) > 0:
 		parts = append(parts, "undecided, but the new code looks worse: "+h.Findings[0].String())
 	case h.State == Healthy:

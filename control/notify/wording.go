@@ -55,7 +55,7 @@ var english = &wording{
 	failedAbort:         "cannot complete its abort",
 	waitsInBlockedAbort: "waits for an operator: its abort is blocked",
 	hasNewCodeTraffic:   "The new code still gets requests.",
-	lastChanceToAbort:   "Last chance to abort: the old code will be replaced without another confirmation once the new code is accepted.",
+	lastChanceToAbort:   "Last chance to abort: the old code will be replaced as soon as the new code is accepted.",
 	emergencyURL:        manualURL + "emergency.md",
 	next:                func(m Message) string { return m.Next },
 }
@@ -87,7 +87,7 @@ var chinese = &wording{
 	failedAbort:         "中止受阻",
 	waitsInBlockedAbort: "中止受阻，等待人工处理",
 	hasNewCodeTraffic:   "尚未止血：新版本仍在接收请求。",
-	lastChanceToAbort:   "这是中止的最后机会：新版本验收通过后，旧版本会被摘流并替换，不再确认。",
+	lastChanceToAbort:   "这是中止的最后机会：新版本验收通过后，旧版本随即被摘流并替换。",
 	emergencyURL:        manualURL + "zh-CN/emergency.md",
 	words: map[string]string{
 		"Status": "状态", "Step": "步骤", "Reason": "原因", "Health": "健康结论", "By": "操作人", "Note": "备注", "Next": "下一步",

@@ -112,6 +112,7 @@ func (r *Runner) storeNewRelease(ctx context.Context, b pendingRelease) (*record
 		return nil, err
 	}
 	rec.Facts.Warning = warning
+	rec.InheritDeploymentTime(b.previousRelease)
 	rec.Log = []Change{{Revision: rec.Revision, At: now, By: r.author, Input: record.Begin, Why: rec.Note(), Step: rec.Step().String(), Event: record.StepEvent(rec.Step()), Status: rec.State.Status}}
 	if err := r.recordFacts(ctx, b); err != nil {
 		return nil, err

@@ -9,7 +9,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/control/gate"
 	"github.com/bluegreen-go/bluegreen/control/internal/documents"
 	"github.com/bluegreen-go/bluegreen/control/internal/response"
 	"github.com/bluegreen-go/bluegreen/control/run/internal/account"
@@ -40,6 +39,7 @@ type session struct {
 	runner           *Runner
 	reportedRevision int64
 	narrator         account.Narrator
+	suspicions       account.SuspicionWatch
 
 	// The present state of the release.
 	record   *record.Record
@@ -182,38 +182,11 @@ func (s *session) runTask(ctx context.Context, task steps.Task) steps.Result {
 			s.reports = snapshot.Fleet.Reports
 		}
 		decision := checks.Decide(snapshot, &s.memory)
+		s.reportSuspicion(snapshot, decision)
 		s.report(ctx, snapshot, decision)
 		if decision.Input != "" || decision.EndsWait {
 			return steps.Result{Input: decision.Input, Why: decision.Why, Event: decision.Event}
 		}
-	}
-}
-
-// report tells people of harm and of added steps. A program without an observer of events gets them as answers of the gate.
-func (s *session) report(ctx context.Context, snapshot *checks.Snapshot, decision checks.Result) {
-	rec := s.record
-	harm := decision.Harm.Sentence()
-	if decision.Harm.Cause == response.Bystander {
-		s.Notifier.Bystander(rec, harm)
-		harm = ""
-	}
-	switch {
-	case snapshot.Fleet == nil:
-		return
-	case s.runner.eventObserver != nil:
-		events := s.narrator.Observe(rec, s.memory.Response, snapshot.Moment, harm, snapshot.Now)
-		for _, e := range append(events, s.narrator.ObserveStarts(rec, snapshot.Fleet.Reports, snapshot.Now)...) {
-			s.runner.eventObserver(e)
-		}
-	case harm != "":
-		s.Gates.Report(rec, rec.HealthGate().Name, gate.Answer{Verdict: gate.Fails, Text: harm})
-	case decision.Input == Shift && decision.Why != "":
-		s.Gates.Report(rec, rec.HealthGate().Name, gate.Answer{Verdict: gate.NoData, Text: decision.Why, ChangesShare: true})
-	}
-	s.Notifier.AbsentServices(rec, snapshot.Fleet.Rules, snapshot.Fleet.Reports)
-	s.Notifier.Faults(rec, snapshot.Fleet.Faults)
-	if harm != "" {
-		s.Notifier.Harm(ctx, rec, decision.Harm)
 	}
 }
 
@@ -265,6 +238,7 @@ func (s *session) storeResult(ctx context.Context, result steps.Result) error {
 	}
 	s.AddFacts(ctx, rec, in)
 	rec.RecordResults(s.observer.Verdict().Health)
+	rec.RecordSuspicions(s.suspicions.Found)
 	if in == GateBad || in == record.Ask {
 		rec.RecordCause(s.reports, s.observer.Verdict().Health)
 	}

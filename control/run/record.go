@@ -8,6 +8,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/control/gate"
 	"github.com/bluegreen-go/bluegreen/control/internal/baseline"
+	"github.com/bluegreen-go/bluegreen/control/internal/finding"
 	"github.com/bluegreen-go/bluegreen/control/internal/measure"
 	"github.com/bluegreen-go/bluegreen/control/internal/response"
 	"github.com/bluegreen-go/bluegreen/control/plan"
@@ -185,14 +186,20 @@ func (r *Record) Trial(ch *sdk.Channel, reports []sdk.Report, now time.Time) (ga
 	return t, step.Phase == plan.Ramping && step.Kind != plan.Open || step.Phase == plan.Verifying
 }
 
-// Harm says how users fare clearly worse than before the release. It returns "" if they do not, or if the release
-// has no baseline or is over. The record may be nil.
+// Harm says how users fare clearly worse than before the release, apart from the trouble of services that have
+// nothing to do with it. It returns "" if they do not, or if the release has no baseline or is over. The record may be nil.
 func (r *Record) Harm(ch *sdk.Channel, reports []sdk.Report, now time.Time) string {
-	if r == nil || r.internal().WatchPhase() == response.Unwatched || len(r.internal().Watch().Baseline) == 0 {
+	rec := r.internal()
+	if r == nil || rec.WatchPhase() == response.Unwatched || len(rec.Watch().Baseline) == 0 {
 		return ""
 	}
-	return measure.HarmText(baseline.Read(ch, reports, now).Compare(measure.LeadingColor(r.internal().Watch().State, r.internal().WatchPhase(), r.First()), r.internal().Watch().Baseline, r.ParsedPlan().Health()))
+	leading := measure.LeadingColor(rec.Watch().State, rec.WatchPhase(), rec.First())
+	return measure.HarmText(rec.Welfare(ch, reports, baseline.Read(ch, reports, now), leading).First(finding.Harm))
 }
+
+// DeploymentTime returns how long a deployment of one colour has taken: in this release, or else in the last earlier
+// one that has deployed code. It returns 0 if that is unknown. The record may be nil.
+func (r *Record) DeploymentTime() time.Duration { return r.internal().DeploymentTime() }
 
 // Baseline returns the requests that a service had on both colours before the first drain. The service "" stands
 // for the requests of customers. Only Rate, Failed and P50 are set; Rate is 0 if there is no baseline.

@@ -143,7 +143,7 @@ func TestOnlyDifferingVersionsAreDeployed(t *testing.T) {
 func TestOneChangedLineRestartsOneService(t *testing.T) {
 	for name, tt := range map[string]struct{ versions, table, blue, green string }{
 		"hotfix":     {"order: v2, payment: v3", "payment v1>v3 instead of v2; order v1>v2 [search]", "payment=v3", "order=v2 payment=v3"},
-		"leaves":     {"order: v2", "payment v2>v1 leaves the release, and gets its old code back; order v1>v2 [search]", "payment=v1", "order=v2"},
+		"leaves":     {"order: v2", "payment v1>v1 leaves the release, so its old code replaces v2; order v1>v2 [search]", "payment=v1", "order=v2"},
 		"joins":      {"order: v2, payment: v2, search: v2", "order v1>v2; payment v1>v2; search v1>v2 []", "search=v2", "order=v2 payment=v2 search=v2"},
 		"new member": {"order: v2, payment: v2, coupon: v2", "coupon v1>v2 joins the channel; order v1>v2; payment v1>v2 [search]", "coupon=v2", "coupon=v2 order=v2 payment=v2"},
 	} {
@@ -187,14 +187,20 @@ func TestServiceThatDoesNotStartIsNamedAndLeftBehind(t *testing.T) {
 		if _, err := w.newRunner().Begin(t.Context(), versionsPlan("r1", "order: v2, payment: "+neverStarts)); err != nil {
 			t.Fatal(err)
 		}
-		var toldAt time.Time
+		var toldAt, advisedAt time.Time
 		rec := w.runExpectingStatus(Failed, WithDeployer(w), WithEventObserver(func(e timeline.Event) {
-			if strings.Contains(e.String(), "not started on blue yet: payment; to continue without payment") {
+			if strings.HasSuffix(e.String(), "not started on blue yet: payment") {
 				toldAt = e.At
+			} else if strings.Contains(e.String(), "not started on blue yet: payment; to continue without payment") {
+				advisedAt = e.At
 			}
 		}))
-		if after := toldAt.Sub(rec.Log[len(rec.Log)-2].At); toldAt.IsZero() || after > 31*time.Second {
+		began := rec.Log[len(rec.Log)-2].At
+		if after := toldAt.Sub(began); toldAt.IsZero() || after > 31*time.Second {
 			t.Errorf("payment was named %s after the deployment began", after)
+		}
+		if after := advisedAt.Sub(began); after < 2*time.Minute || after > 2*time.Minute+31*time.Second {
+			t.Errorf("got the advice %s after the deployment began, want it when payment is overdue", after)
 		}
 		w.apply(versionsPlan("r1", "order: v2"), Waiting)
 		w.wantCalls("blue order=v2 payment=broken", "blue payment=v1")
@@ -335,4 +341,29 @@ func TestDeadServiceIsMendedOnlyByAnotherVersion(t *testing.T) {
 			w.wantCalls(map[bool]string{false: "blue order=v3", true: "blue order=v3 search=v2"}[isMended])
 		})
 	}
+}
+
+func TestNextReleaseKnowsHowLongADeploymentTakes(t *testing.T) {
+	withTrain(t, func(t *testing.T, w *train) {
+		const slow = 90 * time.Second
+		if _, err := w.newRunner().Begin(t.Context(), versionsPlan("r1", "order: v2, payment: v2")); err != nil {
+			t.Fatal(err)
+		}
+		var log strings.Builder
+		first := w.runExpectingStatus(Waiting, WithEventObserver(func(e timeline.Event) { fmt.Fprintln(&log, e) }), WithDeployer(deployFunc(func(d Deployment) error {
+			time.Sleep(slow)
+			return w.Deploy(t.Context(), d)
+		})))
+		if got := log.String(); !strings.Contains(got, "not started on blue yet: order, payment") || strings.Contains(got, "to continue without") {
+			t.Errorf("got\n%s\nwant the late services, and no advice to drop one", got)
+		}
+		next, err := w.newRunner().Replace(t.Context(), versionsPlan("r1", "order: v3"), "")
+		if err != nil {
+			t.Fatal(err)
+		}
+		assumes := next.Timeline(timeline.Input{Now: time.Now().Add(time.Minute)}).Assumes.String()
+		if took := first.DeploymentTime(); took < slow || next.DeploymentTime() != took || !strings.HasSuffix(assumes, "as in the last release") {
+			t.Errorf("got %s, then %s and %q, want at least %s in both releases", took, next.DeploymentTime(), assumes, slow)
+		}
+	})
 }

@@ -38,7 +38,7 @@ type Service struct {
 	// Note says what the versions do not show, and NoteText is its form that the panel translates.
 	Note     string          `json:"note,omitempty"`
 	NoteText message.Message `json:"-"`
-	// IsInTrouble means that the service has a finding, or has not started.
+	// IsInTrouble means that the service has a finding, or has kept a deployment from ending.
 	IsInTrouble bool `json:"trouble,omitempty"`
 }
 

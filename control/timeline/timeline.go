@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/gate"
+	"github.com/bluegreen-go/bluegreen/control/internal/cause"
 	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/control/store"
@@ -25,7 +26,7 @@ type Input struct {
 	Health  *gate.Health // the present comparison of the colours
 	// Traffic has the requests a second of each service. Without it, the reports and the record say how many there are.
 	Traffic map[string]float64
-	// Deployment is the usual time of one deployment. It applies until the release has measured its own.
+	// Deployment is the time of one deployment in the last release. It applies until the release has measured its own.
 	Deployment time.Duration
 	// Wait is a wait of the runner with a known end, and WaitLeft the time until then.
 	Wait     message.Message
@@ -48,9 +49,12 @@ type Timeline struct {
 	// Until is the condition that the present step waits for. UntilLeft is the least time until then; 0: unknown.
 	Until     message.Message
 	UntilLeft time.Duration
-	// Left is the likely time until the end, without waits for operators. It is 0 while the release is stopped or
-	// looks for the cause of harm, and in its first seconds if the traffic is unknown.
-	Left time.Duration
+	// Left is the time until the end if each automatic hold ends as early as it may, and LeftAtMost if each lasts as
+	// long as it may. Neither includes waits for operators. Both are 0 while the release is stopped or looks for the
+	// cause of harm, and in its first seconds if the traffic is unknown.
+	Left, LeftAtMost time.Duration
+	// Assumes says which time these two assume for a deployment; zero if no deployment is left.
+	Assumes message.Message
 
 	// Share is the published split of new requests, and Traffic describes it. Both are zero without the rules.
 	Share   sdk.PerColor[int]
@@ -62,10 +66,15 @@ type Timeline struct {
 	Verdict string
 	// Health is [Input.Health], but calls nothing healthy while users suffer.
 	Health *gate.Health
+	// Suspicion is the operation behind the first finding of Health, with some of its requests. It is nil without a
+	// finding, and if the record has the cause of a stop.
+	Suspicion *cause.Cause
 
 	// Next is what an operator should do; zero if the release needs none. Others has the other possible commands.
 	Next   Action
 	Others []string
+	// LastChance warns that the old code is about to be replaced; zero if it is not.
+	LastChance message.Message
 	// Events has the history, oldest first.
 	Events []Event
 }
@@ -99,8 +108,11 @@ type Step struct {
 	// Hold is how long the step is watched. MaxHold, if it is above 0, extends that until the gate has enough requests.
 	Hold, MaxHold time.Duration
 	IsManual      bool // an operator must start the next step
-	// AtLeast and Likely forecast the duration, with the hold. Took is the real one so far; 0: unknown.
-	AtLeast, Likely, Took time.Duration
+	// Share is the split of requests that the step publishes; zero if it publishes none.
+	Share sdk.PerColor[int]
+	// AtLeast, Likely and AtMost forecast the duration. Likely has the usual time of the operation and the shortest
+	// hold, and AtMost the longest hold. Took is the real duration so far; 0: unknown.
+	AtLeast, Likely, AtMost, Took time.Duration
 }
 
 // Progress says how far a step is.
@@ -114,7 +126,7 @@ const (
 	Skipped Progress = "skipped"
 )
 
-// Users says how users fare, against the time before the release.
+// Users says how users fare, against the time before the release. It includes the trouble of bystanders.
 type Users struct {
 	State Welfare
 	Text  message.Message // zero if the release has not counted any request
@@ -181,3 +193,12 @@ const (
 	Runner Actor = "runner"
 	Person Actor = "person"
 )
+
+// FormatRange returns a range of durations in whole seconds, as in "4m10s to 12m0s", or "about 30s" if its ends are equal.
+func FormatRange(from, to time.Duration) string {
+	from, to = max(time.Second, from.Round(time.Second)), to.Round(time.Second)
+	if to <= from {
+		return "about " + from.String()
+	}
+	return from.String() + " to " + to.String()
+}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/control/foresight"
 	"github.com/bluegreen-go/bluegreen/control/internal/fleet"
+	"github.com/bluegreen-go/bluegreen/control/run"
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -26,6 +27,8 @@ func PreviewData(ctx context.Context, s *store.Store, channel string) (foresight
 	if e.Setup.Unreadable != nil {
 		return e, nil, e.Setup.Unreadable
 	}
+	last, _ := run.NewRunner(s).Get(ctx, channel) // without it, the forecast names the time that it assumes
+	e.Deployment = last.DeploymentTime()
 	e.Jitter, e.Reports = ReleaseJitter(ix.Settings, reports), reports
 	e.Processes, e.Neutral = map[string]sdk.PerColor[int]{}, map[string]int{}
 	e.OldDubbo, e.ListedAddresses = facts.OldDubbo, facts.ListedAddresses

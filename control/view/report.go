@@ -30,6 +30,7 @@ type Report struct {
 	Plan     string            `json:"plan"`
 
 	deadLetterText      string
+	isSuspicion         bool // Cause has stopped nothing
 	timesBeforeRollback []run.StepTime
 	account             *timeline.Timeline // nil in a report that was decoded
 }
@@ -42,6 +43,7 @@ func NewReport(rec *run.Record) *Report {
 		account: rec.Timeline(timeline.Input{}),
 	}
 	r.Services = r.account.Services
+	r.isSuspicion = rec.State.Why == "" && !rec.State.Over() && !rec.State.IsRollback() && !rec.State.ReturnsFirstColor()
 	if !r.Ended.IsZero() { // also a replaced release
 		r.account.Next = timeline.Action{}
 	}
@@ -115,7 +117,11 @@ func (r *Report) writeCause(m *markdownWriter) {
 	if r.Cause == nil {
 		return
 	}
-	fmt.Fprintf(m, "\n## Cause\n\n- %s\n", escapeMarkdown(r.Cause.Text().String()))
+	title := "Cause"
+	if r.isSuspicion {
+		title = "Suspicion"
+	}
+	fmt.Fprintf(m, "\n## %s\n\n- %s\n", title, escapeMarkdown(r.Cause.Text().String()))
 	for _, e := range r.Cause.Examples {
 		text := escapeMarkdown(e.Text().String())
 		if e.Link != "" { // the plan allows no character that ends the address

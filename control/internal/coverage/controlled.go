@@ -4,17 +4,18 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/census"
 )
 
-// describeControlledWork lists the work of the service that has the SDK.
+// describeControlledWork lists the work of the service that has the SDK. People look for what is missing, so no list is cut.
 func (a *analysis) describeControlledWork() message.Message {
 	var parts []message.Message
 	add := func(text message.Format, names []string) {
 		if len(names) > 0 {
-			parts = append(parts, text.New(list(names)))
+			parts = append(parts, text.New(strings.Join(sortedSet(names), ", ")))
 		}
 	}
 	add(textServes, a.facts(census.Servers))

@@ -3,7 +3,7 @@
 //
 //   - process.go reads the evidence in a report, and controlled.go lists the work that follows the colours.
 //   - senders.go finds work that no reporting process has sent, and inside.go what runs without the SDK.
-//   - rates.go adds up each kind of work for the forecast. messages.go has all texts.
+//   - messages.go has all texts.
 package coverage
 
 import (
@@ -44,6 +44,8 @@ type Service struct {
 	Unknown message.Message `json:"unknown,omitzero"`
 	// IsExamined means that a process has reported all the evidence for gaps.
 	IsExamined bool `json:"examined"`
+	// HasWeightedCallers means that supported callers without the SDK reach the service.
+	HasWeightedCallers bool `json:"weightedCallers,omitempty"`
 }
 
 // Gap is work that a release does not control, or cannot judge.
@@ -86,7 +88,8 @@ func Find(in Input) (c Coverage) {
 		a.findWorkInside()
 		unsearched := a.describeUnsearched()
 		c.Services = append(c.Services, Service{
-			Name: service, Controlled: a.describeControlledWork(), Unknown: message.Join(append(a.doubts, unsearched...)...), IsExamined: len(unsearched) == 0,
+			Name: service, Controlled: a.describeControlledWork(), Unknown: message.Join(append(a.doubts, unsearched...)...),
+			IsExamined: len(unsearched) == 0, HasWeightedCallers: a.hasWeightedCallers,
 		})
 		c.Gaps = append(c.Gaps, a.gaps...)
 	}
@@ -136,7 +139,7 @@ func (a *analysis) addGap(kind census.Exception, names []string, text message.Me
 	}
 }
 
-// maxListedNames limits one list in a text.
+// maxListedNames limits one list in the text of a gap, which a release stores. [Gap.Names] is complete.
 const maxListedNames = 5
 
 func list(names []string) message.Message {

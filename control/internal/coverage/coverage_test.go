@@ -184,3 +184,12 @@ func TestLibrariesWithoutAWorkerAreNamed(t *testing.T) {
 		}
 	}
 }
+
+func TestListOfControlledWorkIsWhole(t *testing.T) {
+	s := newShop()
+	topics := strings.Fields("a b c d e f g h")
+	fact(order, census.SentTopics, topics...)(s)
+	if got, want := Find(s.Input).Services[0].Controlled.String(), "sends to "+strings.Join(topics, ", "); !strings.HasSuffix(got, want) {
+		t.Errorf("got %q, want it to end with %q", got, want)
+	}
+}

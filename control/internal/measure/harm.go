@@ -20,21 +20,13 @@ func LeadingColor(s response.State, p response.Phase, first sdk.Color) sdk.Color
 	return first
 }
 
-// HarmText returns [Memory.Harm] for the result of a comparison with the baseline. h may be nil.
-func HarmText(h *baseline.Harm) string {
-	if h == nil || !h.IsLasting {
-		return ""
-	}
-	return response.DescribeHarm(h.Message()).String()
-}
-
 // compareWithBaseline finds the harm on both colours, and follows the episode of the leading harm.
 func (m *meter) compareWithBaseline() {
 	leading := LeadingColor(m.decided, m.Phase, m.Plan.First)
 	bystandersLast := slices.Concat(m.withoutBystanders(m.memory.Baseline), m.memory.Baseline.Only(m.bystanders()...))
 	m.memory.Silence = m.memory.Silence.Follow(m.Counts, bystandersLast)
 	m.Counts = m.Counts.With(m.memory.Silence)
-	m.memory.Harm = HarmText(m.Counts.Compare(leading, m.memory.Baseline, m.Plan.Health()))
+	m.memory.Harm = HarmText(Welfare(m.memory, *m.Observation, leading).First(finding.Harm))
 	if m.ExcusesHarm(m.decided) {
 		m.excuseHarm(leading)
 	}
@@ -76,8 +68,8 @@ func (m *meter) followEpisode(h *baseline.Harm, leading sdk.Color) {
 	if e.Exists() && m.decided.IsRush(m.growth.Recent) {
 		e.RushAt = m.now
 	}
-	m.memory.Harm = cmp.Or(m.memory.Harm, HarmText(h))
 	f := h.Finding()
+	m.memory.Harm = cmp.Or(m.memory.Harm, HarmText(f))
 	f.Processes = nameProcesses(m.Reports, f.Service, f.Color)
 	m.add(finding.LeadingHarm, f)
 }

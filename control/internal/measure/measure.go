@@ -43,9 +43,7 @@ func (m *meter) readCompleteCounts() {
 	if m.Phase == response.Unwatched {
 		return
 	}
-	if loss := m.Counts.LostRuns(); !loss.IsZero() {
-		m.add(finding.LostRuns, finding.Finding{Symptom: finding.Undone, Evidence: stats.Certain, Text: loss})
-	}
+	m.findLostRuns()
 	if m.IsBeforeDrain(m.decided) {
 		sample := m.Counts.Sample(m.decided.RestoredAt, sdk.Blue, sdk.Green)
 		m.memory.Baseline = sample.Recount(m.Counts, m.decided.RestoredAt, m.now.Add(outcome.SlotLength))
@@ -65,6 +63,12 @@ func (m *meter) readCompleteCounts() {
 	m.fillBaseline()
 	m.growth = m.Counts.Growth(m.memory.Baseline)
 	m.compareWithBaseline()
+}
+
+func (m *meter) findLostRuns() {
+	if loss := m.Counts.LostRuns(); !loss.IsZero() {
+		m.add(finding.LostRuns, finding.Finding{Symptom: finding.Undone, Evidence: stats.Certain, Text: loss})
+	}
 }
 
 func (m *meter) pace() response.Pace { return response.Pace{Plan: m.Plan, Traffic: m.memory.Traffic} }

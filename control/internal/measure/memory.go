@@ -29,6 +29,7 @@ type Memory struct {
 	// at the end of the first deployment. 0 means unknown.
 	Traffic, RampTraffic float64
 	// Harm says how users fare worse than in the baseline at present, also if that is excused; "" if they do not.
+	// It leaves out the trouble of bystanders.
 	Harm string
 	// Episode has the times of harm that is not excused.
 	Episode Episode

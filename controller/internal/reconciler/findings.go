@@ -176,7 +176,7 @@ func (p *pass) describeDecision(ctx context.Context) {
 			reason = "the old code has all requests and all replicas; this also removes the pods with the new code"
 		}
 		step := annotate + next.Command
-		if next.Command == "get" { // no input: the last one has just failed again
+		if next.Command == "get" { // each input would be premature
 			step = "run bluegreen get " + p.state.Record.Channel
 		}
 		text := fmt.Sprintf("next: %s (%s); other actions: %s", step, reason, strings.Join(append(others, more...), ", "))

@@ -271,6 +271,8 @@ func (f *findings) describeProgress(s *v1alpha1.ChannelStatus) string {
 		text += "; users fare worse than before the release"
 	case f.usersSuffer():
 		text += "; users may fare worse than before the release"
+	case t.Left > 0 && (t.LeftAtMost-t.Left).Minutes() >= 1:
+		text += fmt.Sprintf("; it waits until %s; %.0f to %.0f min left", t.Until, max(1, t.Left.Minutes()), t.LeftAtMost.Minutes())
 	case t.Left > 0:
 		text += fmt.Sprintf("; it waits until %s; about %.0f min left", t.Until, max(1, t.Left.Minutes()))
 	}

@@ -77,7 +77,7 @@ func (j *Journey) expectGap(want string) {
 		}
 		return nil
 	})
-	j.Do("plan", "preview.yaml")
+	j.Do("plan", "preview.yaml", "--verbose")
 	j.expectOutput("plan", cmp.Or(want, "the release controls only the following work"))
 	j.Do("lint")
 	j.expectOutput("lint", want)

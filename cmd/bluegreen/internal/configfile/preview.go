@@ -27,9 +27,6 @@ func NewPreviews(ctx context.Context, releases *run.Runner, p *plan.Plan) (all [
 	return all, err
 }
 
-// maxListedNames is the number of keys or services on one line.
-const maxListedNames = 30
-
 // Write writes the preview as text.
 func (p *Preview) Write(out io.Writer) {
 	if p.Before == p.After && p.Refusal == "" {
@@ -38,9 +35,6 @@ func (p *Preview) Write(out io.Writer) {
 	}
 	fmt.Fprintf(out, "document %s\n", p.Name)
 	line := func(label string, names ...string) {
-		if n := len(names); n > maxListedNames {
-			names = append(names[:maxListedNames:maxListedNames], fmt.Sprintf("and %d more", n-maxListedNames))
-		}
 		if text := strings.Join(names, ", "); text != "" {
 			fmt.Fprintf(out, "  %-20s %s\n", label+":", view.OneLine(text))
 		}

@@ -115,7 +115,8 @@ func (a *Activity) setWait(e store.Waiting) {
 	a.description, a.wait = what, e
 }
 
-// SetDescriber sets a function whose lines replace the description, unless they are empty. It may block for a moment.
+// SetDescriber sets a function whose lines replace the description and its time, unless they are empty. It may block
+// for a moment.
 func (a *Activity) SetDescriber(describe func(isTerminal bool) string) {
 	if a == nil {
 		return
@@ -196,12 +197,13 @@ func (a *Activity) printProgress() {
 		a.showStatus(status)
 		return
 	}
+	heading := fmt.Sprintf("%s (%s)", description, times)
 	if details != "" {
-		description, details, _ = strings.Cut(details, "\n")
+		heading, details, _ = strings.Cut(details, "\n")
 	}
 	if isLong && len(wait.Holds) > 0 {
 		details = explainBlockers(wait.Channel, wait.Holds)
 	}
-	text := strings.TrimSuffix(fmt.Sprintf("… %s (%s)\n%s", description, times, details), "\n")
+	text := strings.TrimSuffix(fmt.Sprintf("… %s\n%s", heading, details), "\n")
 	fmt.Fprintln(a.out, strings.ReplaceAll(text, "\n", "\n"+indent))
 }

@@ -14,9 +14,6 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/view"
 )
 
-// LastChance completes [run.LastChance], because the acceptance itself may still wait for an operator.
-const LastChance = run.LastChance + " once the new code is accepted"
-
 // FormatCommandList lists the commands that an operator can give to a release.
 func FormatCommandList(legal []run.Input) string {
 	var words []string
@@ -33,8 +30,9 @@ func WriteFact(out io.Writer, label, text string) {
 	}
 }
 
-// WriteSummary writes the state of a release, what it does, how users fare, and what an operator can do.
-func WriteSummary(out io.Writer, b *view.Board) {
+// WriteSummary writes the state of a release, then its trouble, then what it does, and last what an operator can do.
+// Unless isVerbose is set, many services without trouble share one line.
+func WriteSummary(out io.Writer, b *view.Board, isVerbose bool) {
 	rec := b.Release
 	t := b.Timeline
 	when := view.Stamp(rec.Since)
@@ -46,34 +44,65 @@ func WriteSummary(out io.Writer, b *view.Board) {
 		verb = "has"
 	}
 	fmt.Fprintf(out, "%s: release %s %s %s (%s)\n", rec.Channel, rec.Release(), verb, t.State, when)
-	if t.Reason != "" {
-		fmt.Fprintf(out, "because %s\n", t.Reason)
-	}
-	WriteCause(out, rec)
-	if position := t.Position(); position != "" {
-		fmt.Fprintln(out, position)
-	}
-	WritePresent(out, t)
+	writeTrouble(out, b)
+	WriteFact(out, "users", t.Users.Text.String())
+	WriteFact(out, "health", t.Verdict)
 	if t.Health != nil {
 		WriteFurtherFindings(out, t.Health)
 	}
-	WriteServices(out, t.Services)
-	WriteFact(out, "dead letters", rec.DeadLetterText())
-	WriteFact(out, "warning", rec.RemainingWorkText())
 	for _, gap := range rec.Facts.Gaps {
-		WriteFact(out, "not controlled", view.OneLine(gap.Text.String()))
+		WriteFact(out, "not controlled", gap.Text.String())
 	}
 	for _, o := range rec.Overrides {
 		fmt.Fprintln(out, o)
 	}
-	if rec.IsLastChanceToAbort() {
-		fmt.Fprintln(out, LastChance)
+	if position := t.Position(); position != "" {
+		fmt.Fprintln(out, position)
 	}
-	if t.Next.Command == "" || rec.ParsedPlan().Deploy.Controller != nil { // otherwise the next action covers it
-		WriteFact(out, "problem", b.Unattended)
+	WriteFact(out, "until", FormatUntil(t))
+	WriteFact(out, "traffic", t.Traffic.String())
+	WriteFact(out, "time left", FormatTimeLeft(t))
+	if isVerbose || rec.State.Over() {
+		WriteServices(out, t.Services)
+	} else {
+		writeServicesBriefly(out, t.Services)
+	}
+	if !t.LastChance.IsZero() {
+		fmt.Fprintln(out, t.LastChance)
 	}
 	WriteNext(out, rec.Channel, t)
 	WriteFixHint(out, rec)
+}
+
+// writeTrouble writes why a release has stopped, what the gate suspects, and all problems and warnings.
+func writeTrouble(out io.Writer, b *view.Board) {
+	rec := b.Release
+	t := b.Timeline
+	if t.Reason != "" {
+		fmt.Fprintf(out, "because %s\n", t.Reason)
+	}
+	WriteCause(out, rec)
+	WriteSuspicion(out, t)
+	if t.Next.Command == "" || rec.ParsedPlan().Deploy.Controller != nil { // otherwise the next action covers it
+		WriteFact(out, "problem", b.Unattended)
+	}
+	if b.Status != nil {
+		for _, f := range b.Faults {
+			WriteFact(out, "problem", f.String())
+		}
+	}
+	WriteFact(out, "warning", rec.RemainingWorkText())
+	WriteFact(out, "dead letters", rec.DeadLetterText())
+}
+
+// WriteSuspicion writes the operation that the gate suspects, and some of its requests.
+func WriteSuspicion(out io.Writer, t *timeline.Timeline) {
+	if c := t.Suspicion; c != nil {
+		WriteFact(out, "suspicion", c.Text().String())
+		for _, e := range c.Examples {
+			WriteFact(out, "example", e.String())
+		}
+	}
 }
 
 // WriteFixHint writes how to release a fix after an abort. The controller needs no command for that.
@@ -106,6 +135,7 @@ func WritePresent(out io.Writer, t *timeline.Timeline) {
 	WriteFact(out, "traffic", t.Traffic.String())
 	WriteFact(out, "users", t.Users.Text.String())
 	WriteFact(out, "health", t.Verdict)
+	WriteSuspicion(out, t)
 	WriteFact(out, "time left", FormatTimeLeft(t))
 }
 
@@ -117,17 +147,20 @@ func FormatUntil(t *timeline.Timeline) string {
 	return fmt.Sprintf("%s, in %s", t.Until, t.UntilLeft)
 }
 
-// FormatTimeLeft returns the likely time until the end of a release; "" if it is stopped or over.
+// FormatTimeLeft returns the range of the time until the end of a release; "" if it is stopped or over.
 func FormatTimeLeft(t *timeline.Timeline) string {
 	if t.Left == 0 {
 		return ""
 	}
-	text := "about " + t.Left.String()
-	if s, _ := t.Present(); s.Took > s.Likely { // its end is unknown
+	text := timeline.FormatRange(t.Left, t.LeftAtMost)
+	if s, _ := t.Present(); s.Took > s.AtMost { // its end is unknown
 		text += " after this step"
 	}
 	if slices.ContainsFunc(t.Steps, func(s timeline.Step) bool { return s.IsManual && s.Progress != timeline.Past }) {
 		text += ", plus the waits for an operator"
+	}
+	if !t.Assumes.IsZero() {
+		text += ", if " + t.Assumes.String()
 	}
 	return text
 }
@@ -170,10 +203,14 @@ func describeTime(s timeline.Step) string {
 		return "skipped"
 	case s.Progress != timeline.Coming:
 		return formatSeconds("", s.Took)
+	case s.AtMost < time.Second/2 && s.IsManual:
+		return "an operator"
+	case s.AtMost < time.Second/2:
+		return ""
 	case s.IsManual:
-		return strings.TrimPrefix(formatSeconds("about ", s.Likely)+", then an operator", ", then ")
+		return timeline.FormatRange(s.Likely, s.AtMost) + ", then an operator"
 	}
-	return formatSeconds("about ", s.Likely)
+	return timeline.FormatRange(s.Likely, s.AtMost)
 }
 
 func formatSeconds(prefix string, d time.Duration) string {

@@ -6,11 +6,12 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/bluegreen-go/bluegreen/control/gate"
 	"github.com/bluegreen-go/bluegreen/control/timeline"
 	"github.com/bluegreen-go/bluegreen/control/view"
 )
 
-// WriteServices writes what a release does to each service. The unchanged services share one line.
+// WriteServices writes what a release does to each service. The unchanged services share one list.
 func WriteServices(out io.Writer, services timeline.Services) {
 	head, rows := view.ServiceTable(services)
 	if len(rows) == 0 {
@@ -20,33 +21,43 @@ func WriteServices(out io.Writer, services timeline.Services) {
 		head[i] = strings.ToUpper(head[i])
 	}
 	WriteTable(out, slices.Insert(rows, 0, head))
-	WriteFact(out, "unchanged", joinFirstNames(services.Unchanged))
+	writeList(out, "unchanged", strings.Join(services.Unchanged, ", "))
 	for _, s := range services.Rows {
-		writeOperations(out, "only failures in "+s.Name, s.Failing)
+		writeList(out, "only failures in "+s.Name, s.Failing.String())
 	}
 	for _, s := range services.Rows {
-		writeOperations(out, "not tried in "+s.Name, s.Untried)
+		writeList(out, "not tried in "+s.Name, s.Untried.String())
 	}
 	WriteFact(out, "hint", services.Advice.String())
 }
 
-// maxShownOperations limits the names in one line. Structured output has all of them.
-const maxShownOperations = 20
-
-func writeOperations(out io.Writer, label string, all timeline.Operations) {
-	shown := all.Names[:min(len(all.Names), maxShownOperations)]
-	WriteFact(out, view.OneLine(label), timeline.Operations{Names: shown, More: all.Count() - len(shown)}.String())
+// writeList writes a label and a list, unless it is empty. People check such a list, so it continues on further lines.
+func writeList(out io.Writer, label, list string) {
+	if list == "" {
+		return
+	}
+	lines := wrapWords(view.OneLine(label+": "+list), maxLineWidth-len(indent))
+	fmt.Fprintln(out, strings.Join(lines, "\n"+indent))
 }
 
-// joinFirstNames lists as many names as fit into a line after its label, and counts the others.
-func joinFirstNames(names []string) string {
-	const room = maxLineWidth - len("unchanged:  and 1000 more")
-	shown := len(names)
-	for shown > 1 && len(strings.Join(names[:shown], ", ")) > room {
-		shown--
+// maxPlainRows is the number of services without trouble that a summary shows in its table.
+const maxPlainRows = 5
+
+// writeServicesBriefly is like [WriteServices], but many services without trouble share one line.
+func writeServicesBriefly(out io.Writer, services timeline.Services) {
+	var plain []string
+	rest := slices.DeleteFunc(slices.Clone(services.Rows), func(s timeline.Service) bool {
+		isPlain := !s.IsInTrouble && s.Note == "" && s.Verdict != gate.Untried && s.Untried.Count()+s.Failing.Count() == 0
+		if isPlain {
+			plain = append(plain, strings.TrimSpace(s.Name+" "+s.To))
+		}
+		return isPlain
+	})
+	if len(plain) <= maxPlainRows {
+		WriteServices(out, services)
+		return
 	}
-	if shown == len(names) {
-		return strings.Join(names, ", ")
-	}
-	return fmt.Sprintf("%s and %d more", strings.Join(names[:shown], ", "), len(names)-shown)
+	WriteServices(out, timeline.Services{Rows: rest, Advice: services.Advice})
+	writeList(out, "changed, without a finding", strings.Join(plain, ", "))
+	writeList(out, "unchanged", strings.Join(services.Unchanged, ", "))
 }

@@ -4,14 +4,13 @@
 //   - progress.go finds the past steps in the log, and the present one.
 //   - until.go says what the present step waits for, users.go how users fare, and next.go what an operator should do.
 //   - services.go has the table of the services, with its texts.
-//   - events.go tells the log in plain words. messages.go has the other texts.
+//   - events.go tells the log in plain words, and suspicions.go what the gate suspects. messages.go has the other texts.
 package account
 
 import (
 	"cmp"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/internal/baseline"
@@ -35,17 +34,14 @@ type account struct {
 	watch  monitor.State // with the present traffic
 	rules  *sdk.Channel  // nil: unknown
 	counts baseline.Counts
-
-	holds func() holdForecast // the result of forecastHolds, which reads all reports
 }
 
 func newAccount(rec *record.Record, in timeline.Input) *account {
 	a := &account{Input: in, rec: rec, plan: rec.ParsedPlan(), watch: rec.Watch()}
-	a.holds = sync.OnceValue(a.forecastHolds)
 	a.Now = cmp.Or(in.Now, rec.Since)
 	if in.Status != nil && !rec.State.Over() {
 		a.rules = in.Status.Channel
-		a.counts = baseline.Read(a.rules, in.Reports, a.Now).With(a.watch.Silence)
+		a.counts = baseline.Read(a.rules, in.Reports, a.Now)
 	}
 	a.watch.Traffic = cmp.Or(a.watch.Traffic, a.counts.Traffic(), a.counts.ReportedTraffic())
 	for _, rate := range in.Traffic {
@@ -57,7 +53,7 @@ func newAccount(rec *record.Record, in timeline.Input) *account {
 	return a
 }
 
-// Preview returns the steps and the likely time of a release that has not begun. In an active channel, the release
+// Preview returns the steps and the time of a release that has not begun. In an active channel, the release
 // would replace another one.
 func Preview(p *plan.Plan, in timeline.Input) *timeline.Timeline {
 	rec := record.Begun(p, "", "")
@@ -66,15 +62,18 @@ func Preview(p *plan.Plan, in timeline.Input) *timeline.Timeline {
 		in.Status = nil // its share and its counts are those of the other release
 	}
 	a := newAccount(rec, in)
-	steps := a.comingSteps(a.rec.State)
-	return &timeline.Timeline{Steps: steps, StepCount: len(p.Steps()), Left: timeLeft(steps), Services: a.services(nil, timeline.Users{})}
+	t := &timeline.Timeline{Steps: a.comingSteps(a.rec.State), StepCount: len(p.Steps()), Services: a.services(nil, timeline.Users{})}
+	a.addTimeLeft(t)
+	return t
 }
 
 // Of returns the timeline of a release.
 func Of(rec *record.Record, in timeline.Input) *timeline.Timeline {
 	a := newAccount(rec, in)
+	// Advice and verdicts depend only on the harm that the release may have caused.
+	users, bystanders := a.users()
 	t := &timeline.Timeline{
-		State: describeState(rec.State), Reason: rec.State.Why, Users: a.users(), Events: history(rec),
+		State: describeState(rec.State), Reason: rec.State.Why, Users: withBystanders(users, bystanders), Events: history(rec), LastChance: lastChance(rec),
 	}
 	t.Steps, t.StepCount = a.numberedSteps()
 	t.ReasonText = message.Text(t.Reason)
@@ -85,21 +84,21 @@ func Of(rec *record.Record, in timeline.Input) *timeline.Timeline {
 		t.Share = a.rules.Share
 		t.Traffic = describeTraffic(rec, in.Status)
 	}
-	t.Next = nextAction(rec, t.Users, in.IsUnattended)
+	t.Next = nextAction(rec, users, in.IsUnattended)
 	for _, command := range record.Possible(rec, in.Status) {
 		if string(command) != t.Next.Command {
 			t.Others = append(t.Others, string(command))
 		}
 	}
 	if present, ok := t.Present(); ok && t.Next.Command == "" {
-		t.Until, t.UntilLeft = a.until(present, t.Users)
+		t.Until, t.UntilLeft = a.until(present, users)
 		t.UntilLeft = t.UntilLeft.Round(time.Second)
-		if !a.awaitsFirstCounts() && !a.isEndOpen(t.Users) {
-			t.Left = timeLeft(t.Steps)
+		if !a.awaitsFirstCounts() && !a.isEndOpen(users) {
+			a.addTimeLeft(t)
 		}
 	}
-	a.addVerdict(t)
-	t.Services = a.services(t.Health, t.Users)
+	a.addVerdict(t, users)
+	t.Services = a.services(t.Health, users)
 	return t
 }
 
@@ -150,10 +149,10 @@ func describeTraffic(rec *record.Record, st *store.Status) message.Message {
 }
 
 // addVerdict adds the present or the last verdict, so that the timeline says it once.
-func (a *account) addVerdict(t *timeline.Timeline) {
+func (a *account) addVerdict(t *timeline.Timeline, users timeline.Users) {
 	state := a.rec.State
 	t.Health = a.Health
-	isInDoubt := t.Users.Suffer() || a.rules != nil && a.lacksReports()
+	isInDoubt := users.Suffer() || a.rules != nil && a.lacksReports()
 	if isInDoubt {
 		t.Health = withoutHealthy(a.Health)
 	}
@@ -164,6 +163,9 @@ func (a *account) addVerdict(t *timeline.Timeline) {
 		return
 	case a.Health != nil && !state.Over():
 		t.Verdict = a.Health.String()
+		if hasFindings && a.rec.Facts.Cause == nil {
+			t.Suspicion = a.rec.CauseOf(a.Health.Findings[0], a.Reports)
+		}
 	default:
 		isSummary := func(c record.Change) bool { return c.Status == record.Completed }
 		t.Verdict = record.LastVerdictIn(slices.DeleteFunc(slices.Clone(a.rec.Log), isSummary))

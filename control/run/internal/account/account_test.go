@@ -298,7 +298,7 @@ func TestWaitOfThePlanAdvisesByHowUsersFare(t *testing.T) {
 	r := begin(t, tutorial).goTo(5)
 	r.State.Status = record.Waiting
 	for users, want := range map[timeline.Welfare]string{
-		timeline.AsBefore: "promote: the plan asks", timeline.InDoubt: "promote: not yet", timeline.Worse: "rollback: users suffer",
+		timeline.AsBefore: "promote: the plan asks", timeline.InDoubt: "get: do not promote yet", timeline.Worse: "get: do not promote yet",
 	} {
 		next := nextAction(r.Record, timeline.Users{State: users}, false)
 		if got := next.Command + ": " + next.Reason.String(); !strings.HasPrefix(got, want) {

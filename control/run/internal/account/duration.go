@@ -2,8 +2,10 @@ package account
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/control/timeline"
@@ -12,6 +14,24 @@ import (
 
 // assumedDeployment is the time of a deployment that nobody has measured.
 const assumedDeployment = 10 * time.Second
+
+var (
+	assumesOwnDeployment  = message.Declare("timeline.assumes.own", "a deployment takes %s, as the first one did")
+	assumesLastDeployment = message.Declare("timeline.assumes.last", "a deployment takes %s, as in the last release")
+	assumesDeployment     = message.Declare("timeline.assumes.guess", "a deployment takes %s, which no release has measured yet")
+)
+
+// deploymentTime returns the time of one deployment, and the text that says where it comes from.
+func (a *account) deploymentTime() (time.Duration, message.Format) {
+	warm := a.plan.Deploy.Warm
+	switch last := cmp.Or(a.Deployment, a.rec.DeploymentTime()); {
+	case a.rec.LongestDeployment() > 0:
+		return a.rec.LongestDeployment(), assumesOwnDeployment
+	case last > warm && !a.plan.IsConfigOnly():
+		return last, assumesLastDeployment
+	}
+	return warm + assumedDeployment, assumesDeployment
+}
 
 // operationTime returns the least and the likely time of a step without its holds.
 func (a *account) operationTime(step plan.Step) (least, likely time.Duration) {
@@ -26,8 +46,8 @@ func (a *account) operationTime(step plan.Step) (least, likely time.Duration) {
 		least = waits.Linger + cmp.Or(waits.ClientTimeout, store.DefaultClientTimeout) + time.Second + waits.Quiet
 		return least, least + registryWrite
 	case plan.DeployTo:
-		warm := a.plan.Deploy.Warm
-		return warm, max(warm, cmp.Or(a.rec.LongestDeployment(), a.Deployment, warm+assumedDeployment))
+		likely, _ = a.deploymentTime()
+		return a.plan.Deploy.Warm, max(a.plan.Deploy.Warm, likely)
 	case plan.Share, plan.Open:
 		return 0, registryWrite
 	case plan.Person:
@@ -36,13 +56,21 @@ func (a *account) operationTime(step plan.Step) (least, likely time.Duration) {
 	return 0, time.Second
 }
 
-func timeLeft(steps []timeline.Step) (left time.Duration) {
-	for _, s := range steps {
-		if s.Progress == timeline.Present || s.Progress == timeline.Coming {
-			left += max(0, s.Likely-s.Took)
+// addTimeLeft adds the range of the time until the end. How long an automatic hold lasts is the decision of the gate.
+func (a *account) addTimeLeft(t *timeline.Timeline) {
+	for _, s := range t.Steps {
+		if s.Progress != timeline.Present && s.Progress != timeline.Coming {
+			continue
+		}
+		t.Left += max(0, s.Likely-s.Took)
+		t.LeftAtMost += max(0, s.AtMost-s.Took)
+		if slices.Contains([]plan.Phase{plan.Deploying, plan.Redeploying, plan.Restoring}, s.Phase) {
+			took, text := a.deploymentTime()
+			t.Assumes = text.New(max(time.Second, took.Round(time.Second)))
 		}
 	}
-	return max(time.Second, left.Round(time.Second))
+	t.Left = max(time.Second, t.Left.Round(time.Second))
+	t.LeftAtMost = max(t.Left, t.LeftAtMost.Round(time.Second))
 }
 
 // awaitsFirstCounts reports whether it is still open which steps the runner adds: a fleet that has just started

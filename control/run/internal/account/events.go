@@ -28,23 +28,34 @@ func Events(rec *record.Record, after int64) (all []timeline.Event) {
 				e.Revision = c.Revision
 				all = append(all, e)
 			}
+			if c.IsLastChanceToAbort && !r.previous.IsLastChanceToAbort {
+				e := newEvent(c.At, timeline.Runner, r.lastChance())
+				e.Revision = c.Revision
+				all = append(all, e)
+			}
 		}
 		r.pass(c)
 	}
 	return all
 }
 
-// history returns all events, with the harm that people were told of.
+// history returns all events, with the harm and the suspicions that people were told of.
 func history(rec *record.Record) []timeline.Event {
 	all := Events(rec, 0)
-	for _, incident := range rec.Watch().Told.Incidents {
-		e := newEvent(incident.At, timeline.Gate, eventHarm.New(incident.Harm))
-		e.Users = timeline.Worse
+	insert := func(e timeline.Event) {
 		next := len(all)
 		for next > 0 && all[next-1].At.After(e.At) {
 			next--
 		}
 		all = slices.Insert(all, next, e)
+	}
+	for _, incident := range rec.Watch().Told.Incidents {
+		e := newEvent(incident.At, timeline.Gate, eventHarm.New(incident.Harm))
+		e.Users = timeline.Worse
+		insert(e)
+	}
+	for _, s := range rec.Suspicions() {
+		insert(suspicionEvent(s))
 	}
 	return all
 }
@@ -56,6 +67,7 @@ type reader struct {
 	previous  record.Change
 	isBack    bool // deployments restore the old code
 	isWitness bool
+	isAsking  bool
 }
 
 func (r *reader) pass(c record.Change) {
@@ -63,7 +75,15 @@ func (r *reader) pass(c record.Change) {
 	startsAgain := c.Input == record.Retry && r.previous.Status == record.Aborted
 	r.isWitness = c.Input == record.Witness || r.isWitness && !endsWitness
 	r.isBack = c.Input == record.GiveUp || c.IsRollback || r.isBack && !startsAgain
+	r.isAsking = c.Input == record.Ask || r.isAsking && c.Status == record.Waiting
 	r.previous = c
+}
+
+// lastChance returns the warning with which the last chance to abort begins: at the last manual step, if there is one.
+func (r *reader) lastChance() message.Message {
+	steps := r.account.plan.Steps()
+	steps = steps[:slices.IndexFunc(steps, plan.Step.IsLastToAbort)]
+	return describeLastChance(r.account.plan, slices.ContainsFunc(steps, func(s plan.Step) bool { return s.Manual }))
 }
 
 // step returns the step in which a change was made.
@@ -91,6 +111,11 @@ func (r *reader) event(c record.Change) timeline.Event {
 		e.By = message.Text(c.By)
 	}
 	return e
+}
+
+// GateEvent returns an event of the gate that no record stores.
+func GateEvent(at time.Time, text message.Message) timeline.Event {
+	return newEvent(at, timeline.Gate, text)
 }
 
 func newEvent(at time.Time, actor timeline.Actor, text message.Message) timeline.Event {
@@ -129,6 +154,8 @@ func (r *reader) describe(c record.Change) (actor timeline.Actor, text message.M
 		return timeline.Gate, commandTexts[record.Abort].New(), c.Why
 	case record.Ask:
 		return timeline.Gate, eventAsk.New(), c.Why
+	case record.Continue:
+		return timeline.Person, r.describePromote(c), c.Why
 	case record.Witness:
 		return timeline.Gate, eventWitness.New(), c.Why
 	case record.Rollback:
@@ -140,6 +167,20 @@ func (r *reader) describe(c record.Change) (actor timeline.Actor, text message.M
 		return timeline.Person, command.New(), c.Why
 	}
 	return timeline.Runner, message.Text(string(c.Input) + ": " + c.Step), c.Why // from a later version
+}
+
+// describePromote says what an operator has ended.
+func (r *reader) describePromote(c record.Change) message.Message {
+	switch step, isKnown := r.step(c); {
+	case r.isAsking:
+		return eventAccepts.New()
+	case !isKnown:
+		return commandTexts[record.Continue].New()
+	case r.previous.Status == record.Holding:
+		return eventEndsHold.New(r.account.title(step))
+	default:
+		return eventEndsWait.New(r.account.title(step))
+	}
 }
 
 func describeShift(c record.Change) (actor timeline.Actor, text message.Message, detail string) {

@@ -75,7 +75,9 @@ var (
 	untilHeld           = message.Declare("timeline.until.held", "the hold of %s is over")
 	untilEnoughRequests = message.Declare("timeline.until.enough-requests", "the gate has compared enough requests, at most %s")
 	untilGatesPass      = message.Declare("timeline.until.gates", "the gates have passed on the newest requests")
-	untilVerdict        = message.Declare("timeline.until.verdict", "the gate has proved or dropped its suspicion")
+	untilSuspicionEnds  = message.Declare("timeline.until.suspicion", "the gate has proved or dropped its suspicion of %s")
+	untilCompared       = message.Declare("timeline.until.compared", "the gate has compared the colours at this share")
+	untilUnblocked      = message.Declare("timeline.until.unblocked", "nothing blocks the step; the first blocker: %s")
 	untilRecovered      = message.Declare("timeline.until.recovered", "users have recovered")
 	untilRushEnds       = message.Declare("timeline.until.rush", "the traffic has fallen")
 )
@@ -89,6 +91,10 @@ var (
 	usersFiguresAndBefore = message.Declare("timeline.users.before", "%s, %d of %d before")
 	usersAsBefore         = message.Declare("timeline.users.as-before", "as before the release: %s")
 	usersWorse            = message.Declare("timeline.users.worse", "worse than before the release: %s")
+	usersOfBystander      = message.Declare("timeline.users.bystander", "worse than before the release, but only through a service that has nothing to do with it: %s")
+	usersAlsoBystander    = message.Declare("timeline.users.also-bystander", "a service that has nothing to do with the release has trouble too: %s")
+	usersPastBystanders   = message.Declare("timeline.users.past-bystanders", "services that have nothing to do with the release have had trouble: %s")
+	usersUndecided        = message.Declare("timeline.users.undecided", "no finding so far: %s")
 	usersInDoubt          = message.Declare("timeline.users.in-doubt", "possibly worse: %s")
 	usersWithFinding      = message.Declare("timeline.users.finding", "possibly worse, because the gate suspects %s: %s")
 	usersIncomplete       = message.Declare("timeline.users.incomplete", "unknown, because some processes are faulty or unreadable: %s")
@@ -107,7 +113,8 @@ var (
 	nextResume           = message.Declare("timeline.next.resume", "the release stays at this share until you resume it")
 	nextDeployByHand     = message.Declare("timeline.next.deploy", "first deploy %s to %s yourself")
 	nextConfirm          = message.Declare("timeline.next.confirm", "the plan asks you to check the services first")
-	nextInDoubt          = message.Declare("timeline.next.doubt", "not yet: users may be suffering, so wait for the result of the gate")
+	nextInDoubt          = message.Declare("timeline.next.unclear", "do not promote yet: users may be suffering, and the gate has not found the cause; if you know that the new code is bad, use abort")
+	nextAwaitOutside     = message.Declare("timeline.next.await-outside", "do not promote yet: the old code suffers too, so find and mend the cause outside the release")
 	nextAfterFinding     = message.Declare("timeline.next.finding", "the gate could not clear the new code; use promote only if you expect this finding")
 	nextAfterNoAnswer    = message.Declare("timeline.next.no-answer", "the gate could not clear the new code; if you expect this finding, use retry, and promote when the gate asks again")
 	nextMendOutside      = message.Declare("timeline.next.outside", "first mend the cause; the old code suffers too, so a rollback would not help")
@@ -126,6 +133,13 @@ var (
 	nextFindCauseOfPods  = message.Declare("timeline.next.find-cause-of-pods", "%s has just failed at the same step as before; find and remove the cause first")
 	nextFindCause        = message.Declare("timeline.next.find-cause", "%s has just failed at the same step as before; find and remove the cause first, or deploy with a corrected plan and apply --replace")
 	nextRetry            = message.Declare("timeline.next.retry", "first remove the cause; the release continues with the failed step")
+)
+
+// The last chance to abort, before and after the last confirmation.
+var (
+	lastChanceAtPromote = message.Declare("timeline.last-chance.promote", "last chance to abort: after the next promote, the old code will be replaced")
+	lastChanceByHand    = message.Declare("timeline.last-chance.by-hand", "last chance to abort: it ends when you deploy to %s")
+	lastChanceUnasked   = message.Declare("timeline.last-chance.unasked", "last chance to abort: the old code will be replaced without a confirmation, unless a gate objects")
 )
 
 // Events.
@@ -154,6 +168,9 @@ var (
 	eventAborted        = message.Declare("timeline.event.aborted", "%s has all requests, with %s")
 	eventAbortBlocked   = message.Declare("timeline.event.abort-blocked", "cannot complete the abort")
 	eventAbortTooLate   = message.Declare("timeline.event.abort-too-late", "cannot abort any more")
+	eventEndsHold       = message.Declare("timeline.event.ends-hold", "ends the hold of this step: %s")
+	eventEndsWait       = message.Declare("timeline.event.ends-wait", "ends the wait of this step: %s")
+	eventAccepts        = message.Declare("timeline.event.accepts", "accepts the finding of the gate, and lets the release continue")
 	eventReroute        = message.Declare("timeline.event.reroute", "changes the steps of the rollback")
 
 	commandTexts = map[record.Input]message.Format{

@@ -14,10 +14,10 @@ func nextAction(rec *record.Record, users timeline.Users, isUnattended bool) tim
 	next := nextAtStop(rec, users)
 	needsRunner := isUnattended && !rec.State.Over() && rec.ParsedPlan().Deploy.Controller == nil
 	switch {
+	case needsRunner && (next.Command == "" || next.Command == commandGet && rec.State.Status == record.Waiting):
+		return timeline.Action{Command: "run", Reason: nextRun.New()}
 	case !needsRunner, next.Command == string(record.Rollback), next.Command == commandGet: // a rollback is a runner, and get needs none
 		return next
-	case next.Command == "":
-		return timeline.Action{Command: "run", Reason: nextRun.New()}
 	}
 	next.Reason = message.Join(next.Reason, nextThenRun.New(rec.Channel))
 	return next
@@ -76,17 +76,20 @@ func nextAfterQuestion(rec *record.Record, forward record.Input) timeline.Action
 	return rollbackOr(forward, rec, nextAfterHarm)
 }
 
-// nextWithoutQuestion returns the action in a wait of the plan. The gate asks nothing there, so the advice names the harm.
+// nextWithoutQuestion returns the action in a wait of the plan. The gate still compares and aborts there, so the
+// advice never blames the code itself.
 func nextWithoutQuestion(rec *record.Record, users timeline.Users) timeline.Action {
-	next := nextInPlan(rec)
+	watch := rec.Watch()
+	cause, _ := rec.ReasonAgainstRollback()
+	seeksCause := watch.Mode().SuspendsStep() && watch.Experiment().Suspect != response.Bystander
 	switch {
 	case rec.WatchPhase() < response.Ramp: // no new code is watched
-	case users.State == timeline.Worse:
-		return rollbackOr(record.Continue, rec, nextAfterHarm)
-	case users.Suffer(), rec.Watch().Mode().SuspendsStep():
-		next.Reason = message.Join(nextInDoubt.New(), next.Reason)
+	case users.State == timeline.Worse && cause == response.Outside:
+		return timeline.Action{Command: commandGet, Reason: nextAwaitOutside.New()}
+	case users.Suffer(), seeksCause:
+		return timeline.Action{Command: commandGet, Reason: nextInDoubt.New()}
 	}
-	return next
+	return nextInPlan(rec)
 }
 
 func nextInPlan(rec *record.Record) timeline.Action {
@@ -133,7 +136,7 @@ func nextAfterFailure(rec *record.Record, last record.Change) timeline.Action {
 	return action(record.Retry, nextRetry)
 }
 
-// commandGet is the command that shows the processes of a channel.
+// commandGet shows how users fare, and the processes of a channel. It is the advice while each input would be premature.
 const commandGet = "get"
 
 // withoutRepetition replaces the advice to repeat a command that has just run into the same failure.
@@ -146,4 +149,22 @@ func withoutRepetition(rec *record.Record, next timeline.Action) timeline.Action
 	default:
 		return timeline.Action{Command: commandGet, Reason: nextFindCause.New(repeated)}
 	}
+}
+
+// lastChance returns the warning that the old code is about to be replaced, or zero.
+func lastChance(rec *record.Record) message.Message {
+	if !rec.IsLastChanceToAbort() {
+		return message.Message{}
+	}
+	return describeLastChance(rec.ParsedPlan(), rec.Step().Manual || rec.State.IsAsking)
+}
+
+func describeLastChance(p *plan.Plan, awaitsPromote bool) message.Message {
+	switch {
+	case p.Deploy.Manual:
+		return lastChanceByHand.New(message.Color(p.First.Other()))
+	case awaitsPromote:
+		return lastChanceAtPromote.New()
+	}
+	return lastChanceUnasked.New()
 }

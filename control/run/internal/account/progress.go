@@ -195,6 +195,7 @@ func (a *account) abortedSteps(v visit) []timeline.Step {
 	abort := watchStep(g.own[0], titleAbort.New(message.Color(a.plan.First.Other())), 0)
 	if a.rec.State.Status == record.Aborting {
 		_, abort.Likely = a.operationTime(plan.Step{Kind: plan.Withdraw})
+		abort.AtMost = abort.Likely
 		abort.Took = max(0, a.Now.Sub(a.rec.Since))
 	}
 	return withPresent(append(done, abort), len(done))

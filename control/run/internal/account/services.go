@@ -17,20 +17,21 @@ import (
 
 // Texts of the table of services.
 var (
-	noteNew         = message.Declare("timeline.service.new", "new service")
-	noteRemoved     = message.Declare("timeline.service.removed", "removed")
-	noteJoins       = message.Declare("timeline.service.joins", "joins the channel")
-	noteLeaves      = message.Declare("timeline.service.leaves", "leaves the release, and gets its old code back")
-	noteReplaces    = message.Declare("timeline.service.replaces", "instead of %s")
-	notePatched     = message.Declare("timeline.service.patched", "changed outside the release")
-	noteUnchanged   = message.Declare("timeline.service.unchanged", "unchanged")
-	notePassesOn    = message.Declare("timeline.service.passes-on", "passes a fault on")
-	noteByScript    = message.Declare("timeline.service.by-script", "the deployment selects the version")
-	noteConfigured  = message.Declare("timeline.service.configured", "new configuration")
-	noteOnlyTested  = message.Declare("timeline.service.only-tested", "tried only by testers")
-	noteNotStarted  = message.Declare("timeline.service.not-started", "has not started on %s")
-	adviceLeave     = message.Declare("timeline.service.advice", "to continue without %s, remove its entry from deploy.versions and run apply --replace; for a fix, change the entry")
-	eventNotStarted = message.Declare("timeline.event.not-started", "not started on %s yet: %s")
+	noteNew           = message.Declare("timeline.service.new", "new service")
+	noteRemoved       = message.Declare("timeline.service.removed", "removed")
+	noteJoins         = message.Declare("timeline.service.joins", "joins the channel")
+	noteLeaves        = message.Declare("timeline.service.leaves", "leaves the release, and gets its old code back")
+	noteLeavesVersion = message.Declare("timeline.service.leaves-version", "leaves the release, so its old code replaces %s")
+	noteReplaces      = message.Declare("timeline.service.replaces", "instead of %s")
+	notePatched       = message.Declare("timeline.service.patched", "changed outside the release")
+	noteUnchanged     = message.Declare("timeline.service.unchanged", "unchanged")
+	notePassesOn      = message.Declare("timeline.service.passes-on", "passes a fault on")
+	noteByScript      = message.Declare("timeline.service.by-script", "the deployment selects the version")
+	noteConfigured    = message.Declare("timeline.service.configured", "new configuration")
+	noteOnlyTested    = message.Declare("timeline.service.only-tested", "tried only by testers")
+	noteNotStarted    = message.Declare("timeline.service.not-started", "has not started on %s")
+	adviceLeave       = message.Declare("timeline.service.advice", "to continue without %s, remove its entry from deploy.versions and run apply --replace; for a fix, change the entry")
+	eventNotStarted   = message.Declare("timeline.event.not-started", "not started on %s yet: %s")
 )
 
 // services returns the table of the services. health is the present verdict, or nil.
@@ -41,6 +42,7 @@ func (a *account) services(health *gate.Health, users timeline.Users) (table tim
 		rec.RecordPatches(a.Status)
 		late = lateServices(&rec, a.Reports)
 	}
+	blamesLate := areOverdue(&rec, late, a.Now)
 	results := rec.Results(health)
 	// Two colours that fail alike pass their comparison, and a rollback or a witness outdates good news.
 	hasNoVerdict := health == nil && rec.LastVerdict() == ""
@@ -48,7 +50,7 @@ func (a *account) services(health *gate.Health, users timeline.Users) (table tim
 	for _, name := range rec.KnownServices() {
 		row := describeService(&rec, name, results[name])
 		if slices.Contains(late, name) {
-			row.IsInTrouble = true
+			row.IsInTrouble = row.IsInTrouble || blamesLate
 			row.NoteText = noteNotStarted.New(message.Color(rec.Step().Color))
 		}
 		if row.Verdict == gate.Healthy && isInDoubt {
@@ -103,8 +105,10 @@ func describeService(rec *record.Record, name string, result record.Result) time
 		row.NoteText = noteJoins.New()
 	case !c.IsChanged && rec.IsPatched(name):
 		row.From, row.NoteText = before, notePatched.New()
+	case isAmended && !p.Deploys(name) && replaced != "":
+		row.NoteText = noteLeavesVersion.New(replaced)
 	case isAmended && !p.Deploys(name):
-		row.From, row.NoteText = replaced, noteLeaves.New()
+		row.NoteText = noteLeaves.New()
 	case c.IsChanged && c.To == "":
 		row.NoteText = noteByScript.New()
 	case isAmended && replaced != "":
@@ -153,17 +157,32 @@ func lateServices(rec *record.Record, reports []sdk.Report) (late []string) {
 	})
 }
 
+// minOverdue is the least time after which a service that has not started counts as the cause of a wait.
+const minOverdue = 2 * time.Minute
+
+// areOverdue reports whether the late services of a deployment are more than slow: the others have started, and the
+// deployment has failed or takes twice as long as usual. If all are late, the cause is in none of them.
+func areOverdue(rec *record.Record, late []string, now time.Time) bool {
+	hasOtherStarted := slices.ContainsFunc(rec.KnownServices(), func(service string) bool {
+		return rec.AwaitsStartOf(service, rec.Step().Color) && !slices.Contains(late, service)
+	})
+	isLong := now.Sub(rec.Since) >= max(minOverdue, 2*rec.DeploymentTime())
+	return len(late) > 0 && hasOtherStarted && (isLong || rec.State.Status == record.Failed)
+}
+
 // startPause is how long no further service of a deployment has started when the log names the missing ones.
 const startPause = 10 * time.Second
 
 // startWatch finds the services that a deployment waits for. The zero value is ready.
 type startWatch struct {
-	late   []string
-	since  time.Time
-	isTold bool
+	late       []string
+	since      time.Time
+	isTold     bool
+	hasAdvised bool
 }
 
 // ObserveStarts returns an event if services have not started with their listed version, and no other one has for a while.
+// A second event has advice when they are overdue.
 func (n *Narrator) ObserveStarts(rec *record.Record, reports []sdk.Report, now time.Time) []timeline.Event {
 	w := &n.starts
 	if !rec.ListsVersions() {
@@ -172,10 +191,17 @@ func (n *Narrator) ObserveStarts(rec *record.Record, reports []sdk.Report, now t
 	if late := lateServices(rec, reports); !slices.Equal(late, w.late) {
 		*w = startWatch{late: late, since: now}
 	}
-	if len(w.late) == 0 || w.isTold || now.Sub(w.since) < startPause {
+	if len(w.late) == 0 || now.Sub(w.since) < startPause {
+		return nil
+	}
+	text := eventNotStarted.New(message.Color(rec.Step().Color), strings.Join(w.late, ", "))
+	switch advice := adviseToLeave(rec, w.late[0]); {
+	case !w.hasAdvised && !advice.IsZero() && areOverdue(rec, w.late, now):
+		w.hasAdvised = true
+		text = message.Join(text, advice)
+	case w.isTold:
 		return nil
 	}
 	w.isTold = true
-	text := eventNotStarted.New(message.Color(rec.Step().Color), strings.Join(w.late, ", "))
-	return []timeline.Event{newEvent(now, timeline.Runner, message.Join(text, adviseToLeave(rec, w.late[0])))}
+	return []timeline.Event{newEvent(now, timeline.Runner, text)}
 }

@@ -67,7 +67,9 @@ func (a *account) forecast(s record.State) (g group) {
 		return group{own: []timeline.Step{own}}
 	}
 	pace := a.pace(s)
-	g.before = a.watchBefore(own, step, pace.Before(step))
+	if hold := pace.Before(step); hold > 0 {
+		g.before = append(g.before, watchStep(own, watchTitle(step, response.Before), hold))
+	}
 	if hold := pace.After(step); hold > 0 {
 		g.after = append(g.after, watchStep(own, watchTitle(step, response.After), hold))
 	}
@@ -79,7 +81,12 @@ func (a *account) forecast(s record.State) (g group) {
 	own.IsManual = step.Manual
 	least, likely := a.operationTime(step)
 	own.AtLeast = least + step.Hold
-	own.Likely = likely + a.holdTime(own, step.Share)
+	own.Likely = likely + step.Hold
+	own.AtMost = likely + max(step.Hold, step.MaxHold)
+	own.Share = step.Share
+	if step.IsLastToAbort() && len(step.During) > 0 { // the gate may wait for quiet services
+		own.AtMost += max(0, a.plan.Ramp.MaxHold-a.plan.Verify.Hold-pace.Before(step))
+	}
 	g.own = append(g.own, own)
 	return g
 }
@@ -99,19 +106,7 @@ func (a *account) pace(s record.State) response.Pace {
 
 // watchStep returns a step that the runner adds to another one, and that only watches for a time.
 func watchStep(of timeline.Step, title message.Message, hold time.Duration) timeline.Step {
-	return timeline.Step{Number: of.Number, IsAdded: true, Phase: of.Phase, Title: title, Progress: timeline.Coming, Hold: hold, AtLeast: hold, Likely: hold}
-}
-
-// watchBefore returns the watch before a step, if it has one. That before the last drain also waits for quiet services.
-func (a *account) watchBefore(of timeline.Step, step plan.Step, hold time.Duration) []timeline.Step {
-	watch := watchStep(of, watchTitle(step, response.Before), hold)
-	if step.IsLastToAbort() && len(step.During) > 0 && a.holds().quietWait > hold {
-		watch.Likely, watch.MaxHold = a.holds().quietWait, a.plan.Ramp.MaxHold-a.plan.Verify.Hold
-	}
-	if watch.Likely == 0 {
-		return nil
-	}
-	return []timeline.Step{watch}
+	return timeline.Step{Number: of.Number, IsAdded: true, Phase: of.Phase, Title: title, Progress: timeline.Coming, Hold: hold, AtLeast: hold, Likely: hold, AtMost: hold}
 }
 
 // approachSteps returns the steps for the shares that lead up to a step.
@@ -122,7 +117,8 @@ func (a *account) approachSteps(of timeline.Step, step plan.Step, shares []respo
 		e.Share = share
 		added := watchStep(of, shiftTitle(e), least)
 		added.MaxHold = longest
-		added.Likely = a.holdTime(added, share)
+		added.AtMost = max(least, longest)
+		added.Share = share
 		all = append(all, added)
 	}
 	return all
@@ -146,12 +142,20 @@ func (a *account) title(step plan.Step) message.Message {
 	case plan.DeployTo:
 		return titleDeploy.New(payload(a.plan, step.Phase == plan.Restoring), color)
 	case plan.Person:
-		if step.Phase == plan.Verifying {
-			return titleAccept.New(color)
-		}
-		return titleDeployByHand.New(color)
+		return a.titleOfWait(step)
 	}
 	return titleFinish.New()
+}
+
+func (a *account) titleOfWait(step plan.Step) message.Message {
+	switch color := message.Color(step.Color); {
+	case step.Phase != plan.Verifying:
+		return titleDeployByHand.New(color)
+	case a.plan.Verify.Manual:
+		return titleAccept.New(color)
+	default:
+		return titleFullLoad.New(color)
+	}
 }
 
 // payload names what a deployment installs.

@@ -36,17 +36,25 @@ func (a *account) until(present timeline.Step, users timeline.Users) (message.Me
 	case present.IsAdded && !a.isInForce(present):
 		return untilConverged.New(), 0
 	case present.IsAdded && (present.Took < present.Hold || !isBlocked):
-		return a.untilHoldEnds(present, present.Took, users)
+		return a.untilHoldEnds(a.withQuietWait(present), present.Took, users)
 	case isBlocked:
-		return untilConverged.New(), 0
-	case step.IsLastToAbort() && isUntouched && a.plan.Ramp.MaxHold > 0: // the forecast may have missed a quiet service
-		return a.untilHoldEnds(timeline.Step{MaxHold: a.plan.Ramp.MaxHold}, 0, users)
+		return untilUnblocked.New(a.Status.Holds[0].String()), 0
+	case step.IsLastToAbort() && isUntouched && a.plan.Ramp.MaxHold > 0:
+		return a.untilHoldEnds(a.withQuietWait(timeline.Step{}), 0, users)
 	case step.Kind == plan.Close, step.Kind == plan.Withdraw:
 		return untilDrained.New(message.Color(step.Color)), 0
 	case isUntouched && (len(step.During) > 0 || len(step.Before) > 0):
 		return a.untilHoldEnds(timeline.Step{}, 0, users)
 	}
 	return untilConverged.New(), 0
+}
+
+// withQuietWait returns the watch before the last drain with the time for which the gate may wait for quiet services.
+func (a *account) withQuietWait(watch timeline.Step) timeline.Step {
+	if a.rec.Step().IsLastToAbort() {
+		watch.MaxHold = a.plan.Ramp.MaxHold
+	}
+	return watch
 }
 
 // isInForce reports whether the rules have the share of an added step.
@@ -64,7 +72,7 @@ func (a *account) untilHoldEnds(s timeline.Step, held time.Duration, users timel
 	case held < s.Hold:
 		return untilHeld.New(s.Hold), s.Hold - held
 	case a.Health != nil && len(a.Health.Findings) > 0:
-		return untilVerdict.New(), 0
+		return untilSuspicionEnds.New(a.Health.Findings[0].Service), 0
 	case users.Suffer():
 		return untilRecovered.New(), 0
 	case held < s.MaxHold:
@@ -86,5 +94,8 @@ func (a *account) untilExperimentEnds() message.Message {
 	case response.Load, response.Outside:
 		return untilRecovered.New()
 	}
-	return untilVerdict.New()
+	if a.Health != nil && len(a.Health.Findings) > 0 {
+		return untilSuspicionEnds.New(a.Health.Findings[0].Service)
+	}
+	return untilCompared.New()
 }

@@ -1,12 +1,14 @@
 package account
 
 import (
+	"cmp"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/gate"
-	"github.com/bluegreen-go/bluegreen/control/internal/baseline"
+	"github.com/bluegreen-go/bluegreen/control/internal/finding"
 	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/control/run/internal/record"
@@ -14,39 +16,74 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// users compares the newest requests of all colours that have a share with the baseline.
-func (a *account) users() timeline.Users {
+// users says how users fare by the findings on all colours that have a share. It returns the trouble of bystanders apart.
+func (a *account) users() (users timeline.Users, bystanders message.Message) {
 	if a.rules == nil {
-		return a.usersByRecord()
+		return a.usersByRecord(), bystanders
 	}
 	serving := slices.DeleteFunc(slices.Clone(sdk.Colors[:]), a.isIdle)
-	harm, isLasting := a.describeHarm(serving)
+	found := a.rec.Welfare(a.rules, a.Reports, a.counts, serving...)
+	bystanders = describeFindings(found, finding.BystanderHarm)
+	harm := cmp.Or(describeFindings(found, finding.Harm), found.First(finding.LostRuns).Text)
+	isLasting := slices.ContainsFunc(found, func(f finding.Finding) bool {
+		return f.IsCertain() && (f.Kind == finding.Harm || f.Kind == finding.LostRuns)
+	})
+	switch {
+	case isLasting:
+		return timeline.Users{State: timeline.Worse, Text: usersWorse.New(harm)}, bystanders
+	case !harm.IsZero():
+		return timeline.Users{State: timeline.InDoubt, Text: usersInDoubt.New(harm)}, bystanders
+	}
+	return a.usersWithoutHarm(serving), bystanders
+}
+
+// describeFindings returns the figures of the findings of a kind, with the certain ones first.
+func describeFindings(found finding.List, kind finding.Kind) (text message.Message) {
+	byEvidence := func(x, y finding.Finding) int { return cmp.Compare(y.Evidence, x.Evidence) }
+	for _, f := range slices.SortedStableFunc(slices.Values(found), byEvidence) {
+		if f.Kind == kind {
+			text = message.Join(text, f.Text)
+		}
+	}
+	return text
+}
+
+// usersWithoutHarm returns the newest requests, and says what the absence of harm is worth.
+func (a *account) usersWithoutHarm(serving []sdk.Color) timeline.Users {
 	recent := a.counts.Sample(time.Time{}, serving...).Users()
 	usual := a.watch.Baseline.Of(recent.Subject)
 	figures := usersFigures.New(recent.Failed, recent.Ended)
 	if usual.Ended > 0 {
 		figures = usersFiguresAndBefore.New(figures, usual.Failed, usual.Ended)
 	}
-	hasFinding := a.Health != nil && len(a.Health.Findings) > 0 && slices.Contains(serving, a.Health.New)
+	suspectsRelease := a.Health != nil && slices.Contains(serving, a.Health.New) &&
+		slices.ContainsFunc(a.Health.Findings, func(f gate.Finding) bool { return !f.IsOfBystander })
 	switch {
-	case isLasting:
-		return timeline.Users{State: timeline.Worse, Text: usersWorse.New(harm)}
-	case !harm.IsZero():
-		return timeline.Users{State: timeline.InDoubt, Text: usersInDoubt.New(harm)}
 	case recent.Ended == 0:
 		return timeline.Users{Text: usersUnknown.New()}
-	case recent.FailsMoreThan(usual):
-		return timeline.Users{State: timeline.InDoubt, Text: usersInDoubt.New(figures)}
-	case hasFinding: // the baseline has neither rejections nor work that hangs
-		return timeline.Users{State: timeline.InDoubt, Text: usersWithFinding.New(message.Color(a.Health.New), figures)}
+	case suspectsRelease: // the baseline has neither rejections nor work that hangs
+		return timeline.Users{State: timeline.InDoubt, Text: usersWithFinding.New(a.Health.Findings[0].Service, figures)}
 	case a.watch.Completion.Extensions > 0 && a.rec.Step().Kind == plan.Share && !a.rec.State.ReturnsFirstColor():
 		return timeline.Users{State: timeline.InDoubt, Text: usersUnproven.New(figures)}
 	case a.lacksReports():
 		return timeline.Users{Text: usersIncomplete.New(figures)}
 	case usual.Ended == 0:
 		return timeline.Users{Text: usersWithoutBaseline.New(figures)}
+	case recent.FailsMoreThan(usual):
+		return timeline.Users{Text: usersUndecided.New(figures)}
 	}
 	return timeline.Users{State: timeline.AsBefore, Text: usersAsBefore.New(figures)}
+}
+
+// withBystanders adds the trouble of bystanders, which may be zero.
+func withBystanders(users timeline.Users, trouble message.Message) timeline.Users {
+	switch {
+	case trouble.IsZero():
+		return users
+	case users.Suffer():
+		return timeline.Users{State: timeline.Worse, Text: message.Join(users.Text, usersAlsoBystander.New(trouble))}
+	}
+	return timeline.Users{State: timeline.Worse, Text: usersOfBystander.New(trouble)}
 }
 
 // isIdle reports whether a colour gets no requests. A process that is behind the rules may still send it some.
@@ -58,34 +95,15 @@ func (a *account) isIdle(color sdk.Color) bool {
 // lacksReports reports whether requests may fail without being counted.
 func (a *account) lacksReports() bool { return a.Status.Unreadable != "" || len(a.Status.Faults) > 0 }
 
-// describeHarm returns the figures of the colour with the clearest harm, and those of the other one if it suffers too.
-func (a *account) describeHarm(colors []sdk.Color) (text message.Message, isLasting bool) {
-	var harms []*baseline.Harm
-	for _, color := range colors {
-		if h := a.counts.Compare(color, a.watch.Baseline, a.plan.Health()); h != nil {
-			harms = append(harms, h)
-		}
-	}
-	if len(harms) == 0 {
-		text = a.counts.LostRuns()
-		return text, !text.IsZero()
-	}
-	if !harms[0].IsLasting {
-		slices.Reverse(harms)
-	}
-	text = harms[0].Message()
-	if len(harms) > 1 {
-		text = message.Join(text, harms[1].Message())
-	}
-	return text, harms[0].IsLasting
-}
-
 // usersByRecord returns what the runner has stored with its last change.
 func (a *account) usersByRecord() (u timeline.Users) {
 	u.Text = message.Join(a.watch.Tally.Message(a.watch.Baseline), a.watch.Skipped.Message())
 	if a.watch.Harm != "" {
 		u.State = timeline.Worse
 		u.Text = message.Join(message.Text(a.watch.Harm), u.Text)
+	}
+	if troubled := a.watch.Told.Bystanders; len(troubled) > 0 {
+		u.Text = message.Join(u.Text, usersPastBystanders.New(strings.Join(troubled, ", ")))
 	}
 	if a.rec.State.Status == record.Completed {
 		u.Text = message.Join(u.Text, a.watch.BlindSpot(a.plan, a.servicesWithNewCode()))

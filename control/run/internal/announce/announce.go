@@ -271,7 +271,7 @@ func addTimeline(m *notify.Message, rec *record.Record, c record.Change, t *time
 		m.Progress = cmp.Or(t.Position(), m.Progress)
 	}
 	if t.Left > 0 && m.Progress != "" {
-		m.Progress += fmt.Sprintf("; about %s left", t.Left)
+		m.Progress += fmt.Sprintf("; %s left", timeline.FormatRange(t.Left, t.LeftAtMost))
 	}
 	m.Next, m.Commands = advise(rec, t)
 }

@@ -23,7 +23,7 @@ func (n *Notifier) FailedMove(rec *record.Record, cause error) {
 
 // Bystander tells people of trouble in a service that has nothing to do with the changes.
 func (n *Notifier) Bystander(rec *record.Record, trouble string) {
-	n.notifyProblem(rec, trouble, "tell the team of that service")
+	n.sendProblem(rec, trouble, "tell the team of that service")
 }
 
 // Faults tells people of new faults on the colour with the old code, while an abort would need that colour.
@@ -55,6 +55,11 @@ func (n *Notifier) recordFault(f store.Blocker) (isNew bool) {
 
 func (n *Notifier) notifyProblem(rec *record.Record, problem, advice string) {
 	n.client.Log.Warn("release: "+problem+"; "+advice, "channel", rec.Channel)
+	n.sendProblem(rec, problem, advice)
+}
+
+// sendProblem tells the receivers of the plan, if it has any.
+func (n *Notifier) sendProblem(rec *record.Record, problem, advice string) {
 	if n.sender == nil {
 		return
 	}

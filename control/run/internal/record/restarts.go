@@ -154,3 +154,18 @@ func (r *Record) LongestDeployment() (longest time.Duration) {
 	}
 	return longest
 }
+
+// DeploymentTime returns [Record.LongestDeployment], or else the time from the earlier releases; 0 if there is none.
+// A reload of documents says nothing about a deployment of code. The record may be nil.
+func (r *Record) DeploymentTime() time.Duration {
+	switch {
+	case r == nil:
+		return 0
+	case r.plan.IsConfigOnly(), r.LongestDeployment() == 0:
+		return r.train.UsualDeployment
+	}
+	return r.LongestDeployment()
+}
+
+// InheritDeploymentTime keeps the time of a deployment for the forecast. last is the previous release, or nil.
+func (r *Record) InheritDeploymentTime(last *Record) { r.train.UsualDeployment = last.DeploymentTime() }

@@ -24,6 +24,10 @@ type train struct {
 	Results map[string]Result `yaml:"results,flow,omitempty"`
 	// Earlier has what the replaced releases have shown of the services that keep their new version.
 	Earlier map[string]ramp.Evidence `yaml:"earlier,flow,omitempty"`
+	// Suspicions has the last suspicions of the gate health.
+	Suspicions []Suspicion `yaml:"suspicions,omitempty"`
+	// UsualDeployment is the time of a deployment in the earlier releases; 0: unknown.
+	UsualDeployment time.Duration `yaml:"usualDeployment,omitempty"`
 }
 
 // origin is set when a release begins, and cannot be observed again. A plan with versions keeps it in its envelope.

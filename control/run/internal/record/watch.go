@@ -256,8 +256,8 @@ func LastVerdictIn(log []Change) string {
 	return ""
 }
 
-// LastChance is the warning for [Record.IsLastChanceToAbort].
-const LastChance = "last chance to abort: the old code will be replaced without another confirmation"
+// LastChance is the warning for [Record.IsLastChanceToAbort]. It is true before and after the last confirmation.
+const LastChance = "last chance to abort: the old code will be replaced as soon as the new code is accepted"
 
 // IsLastChanceToAbort reports whether the release can still be aborted, and no later step waits for an
 // operator before the old code is replaced.

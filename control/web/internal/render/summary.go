@@ -1,6 +1,7 @@
 package render
 
 import (
+	"cmp"
 	"fmt"
 	"html/template"
 	"slices"
@@ -31,6 +32,7 @@ type summaryView struct {
 	Reason                string
 	Health                HealthView
 	Cause                 *cause.Cause
+	IsSuspicion           bool              // Cause has stopped nothing
 	Gaps                  []message.Message // work that the release does not control
 	LastChanceWarning     string            // the warning that the old code is about to be replaced
 	StepNumber, StepCount int
@@ -112,7 +114,7 @@ func (v *Views) newSummary(k PageKey, c *state.Channel, op *state.Operation) sum
 	if t := c.Timeline(); t != nil {
 		v.fillFromTimeline(&n, c.Release, t)
 		v.addButtons(&n, c.Release, t)
-		n.Cause = c.Release.Facts.Cause
+		n.Cause, n.IsSuspicion = cmp.Or(c.Release.Facts.Cause, t.Suspicion), t.Suspicion != nil
 		for _, gap := range c.Release.Facts.Gaps {
 			n.Gaps = append(n.Gaps, gap.Text)
 		}

@@ -16,12 +16,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// The number of events that a board shows, and the number of steps on a screen that cannot scroll.
+// The number of events and of steps that a board shows.
 const maxShownEvents, maxShownSteps = 5, 5
-
-// maxFullyShownServices is the size of a channel up to which a board shows all processes and their versions next to
-// the table of a running release.
-const maxFullyShownServices = 10
 
 // summarizeBoard returns the board in one line, without values that change with time alone.
 func summarizeBoard(b *view.Board) string {
@@ -67,16 +63,15 @@ func summarizeRelease(b *view.Board) []string {
 	return parts
 }
 
-// writeBoard writes the board as text. If all is set, it includes all steps, for output that can
-// scroll.
-func writeBoard(out io.Writer, b *view.Board, all bool) {
+// writeBoard writes the board as text, with trouble first. During a release, it leaves out what is well unless isVerbose is set.
+func writeBoard(out io.Writer, b *view.Board, isVerbose bool) {
 	if run.IsByHand(b.Release, b.Channel) {
 		writeManualRelease(out, b)
 	} else if b.Timeline != nil {
-		writeRelease(out, b, all)
+		writeRelease(out, b, isVerbose)
 	}
-	hasTable := b.Timeline != nil && !b.Release.State.Over()
-	writeChannelStatus(out, b.Status, hasTable && len(b.Channel.Services) > maxFullyShownServices)
+	isRunning := b.Timeline != nil && !b.Release.State.Over()
+	writeChannelStatus(out, b.Status, isRunning && !isVerbose)
 	if m := b.Measured; m != nil && b.Channel.IsActive() {
 		fmt.Fprintf(out, "\nblue: wanted %s, measured %s of %d requests per minute that the SDK has routed at revision %d; calls from clients without it are not included\n",
 			view.Percent(b.Channel.Share, sdk.Blue), view.Percent(sdk.PerColor[int]{Blue: int(m.Blue), Green: int(m.Green)}, sdk.Blue), m.Blue+m.Green, b.Channel.Revision)
@@ -95,16 +90,18 @@ func writeManualRelease(out io.Writer, b *view.Board) {
 	printer.WriteFact(out, "possible commands", printer.FormatCommandList(b.Legal()))
 }
 
-func writeRelease(out io.Writer, b *view.Board, all bool) {
-	printer.WriteSummary(out, b)
-	if !b.Release.State.Over() {
+func writeRelease(out io.Writer, b *view.Board, isVerbose bool) {
+	printer.WriteSummary(out, b, isVerbose)
+	isRunning := !b.Release.State.Over()
+	if isRunning {
 		printer.WriteFact(out, "gates of the current step", strings.Join(b.Release.Gates(), ", "))
 	}
-	steps := maxShownSteps
-	if all {
-		steps = len(b.Timeline.Steps)
+	switch {
+	case isVerbose:
+		printer.WriteSteps(out, b.Timeline, len(b.Timeline.Steps))
+	case isRunning:
+		printer.WriteSteps(out, b.Timeline, maxShownSteps)
 	}
-	printer.WriteSteps(out, b.Timeline, steps)
 	fmt.Fprintln(out)
 }
 
@@ -119,10 +116,17 @@ func writeEvents(out io.Writer, t *timeline.Timeline) {
 	}
 }
 
-// writeChannelStatus prints the state of a channel: its rules, certificates and processes, and the
-// blockers of the next step. isShort leaves out the versions, and the processes without a problem.
+// writeChannelStatus prints the state of a channel: the blockers of the next step, its rules, certificates and
+// processes. isShort leaves out the processes without a problem.
 func writeChannelStatus(out io.Writer, st *store.Status, isShort bool) {
 	ch := st.Channel
+	if len(st.Holds) > 0 {
+		fmt.Fprintln(out, "Blockers of the next step")
+		for _, h := range st.Holds {
+			fmt.Fprintln(out, "  ✗", h)
+		}
+		fmt.Fprintln(out)
+	}
 	rows := [][]string{
 		{"Channel:", ch.Name},
 		{"State:", fmt.Sprintf("%s, revision %d", ch.State, ch.Revision)},
@@ -150,12 +154,6 @@ func writeChannelStatus(out io.Writer, st *store.Status, isShort bool) {
 			fmt.Fprintln(out, " ", d)
 		}
 	}
-	if len(st.Holds) > 0 {
-		fmt.Fprintln(out, "\nBlockers of the next step")
-		for _, h := range st.Holds {
-			fmt.Fprintln(out, "  ✗", h)
-		}
-	}
 }
 
 func writeColors(out io.Writer, st *store.Status, isShort bool) {
@@ -174,10 +172,7 @@ func writeColors(out io.Writer, st *store.Status, isShort bool) {
 		if ch.IsActive() {
 			share = view.Percent(ch.Share, c)
 		}
-		versions := "see above"
-		if !isShort {
-			versions = summarizeVersions(st.Processes, c)
-		}
+		versions := summarizeVersions(st.Processes, c, isShort)
 		rows = append(rows, []string{c.String(), share, ch.StageOf(c).String(), fmt.Sprint(n), versions, fmt.Sprint(inFlight), certificateState(st, c)})
 	}
 	printer.WriteTable(out, rows)
@@ -189,15 +184,18 @@ func writeColors(out io.Writer, st *store.Status, isShort bool) {
 }
 
 // summarizeVersions counts the versions of a colour. More than an old and a new one say nothing without their
-// services, so it then refers to the table of processes.
-func summarizeVersions(processes []store.Process, color sdk.Color) string {
+// services, so it then refers to the table of services or that of processes.
+func summarizeVersions(processes []store.Process, color sdk.Color, isShort bool) string {
 	versions := map[string]bool{}
 	for _, p := range processes {
 		if p.Color == color {
 			versions[p.Version] = true
 		}
 	}
-	if len(versions) > 2 {
+	switch {
+	case len(versions) > 2 && isShort:
+		return "see above"
+	case len(versions) > 2:
 		return "see below"
 	}
 	return printer.DashIfEmpty(view.Versions(processes, color))
@@ -225,12 +223,14 @@ func writeProcesses(out io.Writer, st *store.Status, isShort bool) {
 	}
 	fmt.Fprintln(out)
 	rows := [][]string{{"", "SERVICE", "COLOUR", "PROCESS", "BOOT ID", "VERSION", "REVISION", "IN FLIGHT", "REQUESTS SO FAR", "NOTE"}}
-	for _, p := range st.Processes {
+	shown := slices.DeleteFunc(slices.Clone(st.Processes), isWell)
+	if !isShort {
+		shown = append(shown, slices.DeleteFunc(slices.Clone(st.Processes), func(p store.Process) bool { return !isWell(p) })...)
+	}
+	for _, p := range shown {
 		mark, note := "✓", append(slices.Clone(p.Blind), p.Problems...)
 		if !p.Converged {
 			mark = "✗"
-		} else if isShort && len(note) == 0 {
-			continue
 		}
 		text := strings.Join(note, "; ")
 		if len(p.Blind) > 0 {
@@ -245,11 +245,16 @@ func writeProcesses(out io.Writer, st *store.Status, isShort bool) {
 		printer.WriteTable(out, rows)
 	}
 	if hidden := len(st.Processes) + 1 - len(rows); hidden > 0 {
-		fmt.Fprintf(out, "%s without a problem; -o yaml lists them\n", view.Count(hidden))
+		fmt.Fprintf(out, "%s without a problem; --verbose lists them\n", view.Count(hidden))
 	}
 	if st.Others > 0 {
 		fmt.Fprintf(out, "and %s outside the channel\n", view.Count(st.Others))
 	}
+}
+
+// isWell reports whether a process follows the rules, has a colour or a lane, and reports no problem.
+func isWell(p store.Process) bool {
+	return p.Converged && len(p.Blind)+len(p.Problems) == 0 && (p.Color != sdk.Neutral || p.Lane != "")
 }
 
 // formatCounts names the colours that have requests.

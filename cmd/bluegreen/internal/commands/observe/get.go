@@ -20,12 +20,13 @@ import (
 
 func newGetCommand(g *session.Globals) *cobra.Command {
 	client := g.NewClient()
-	var watch bool
+	var watch, isVerbose bool
 	cmd := &cobra.Command{
-		Use: "get [CHANNEL]", Short: "Show a channel: release, rules, processes, drain certificates; without a name, all channels",
-		Long: `This command shows the state of a channel: how users fare, the release with its steps
-and the time left, the wanted and the measured traffic split, the processes of
-each colour with their versions, what blocks a step, and the latest events.
+		Use: "get [CHANNEL]", Short: "Show a channel with its colours and processes, or list all channels",
+		Long: `This command shows the release of a channel as "bluegreen status" does. It adds what blocks a step,
+the wanted and the measured traffic split, the processes of each colour, their drain certificates,
+and the latest events. During a release, processes without a problem share one line; --verbose
+lists them, and all steps.
 
 With --watch it updates the terminal in place; other outputs get one line for each change. It
 exits when the release ends, with the same exit code as "bluegreen status". Without a release it
@@ -40,7 +41,7 @@ runs until it is interrupted.`,
 				return client.WithStore(cmd.Context(), func(s *store.Store, _ *connect.Connection) error { return g.Out.PrintChannels(cmd.Context(), s) })
 			}
 			return client.WithStore(cmd.Context(), func(s *store.Store, _ *connect.Connection) error {
-				w := &channelWatcher{client: client, Watcher: view.NewWatcher(s, args[0])}
+				w := &channelWatcher{client: client, Watcher: view.NewWatcher(s, args[0]), isVerbose: isVerbose}
 				if watch {
 					return w.watch(cmd.Context())
 				}
@@ -51,12 +52,13 @@ runs until it is interrupted.`,
 				if g.Out.IsStructured() {
 					return g.Out.Encode(b)
 				}
-				writeBoard(g.Out.Stdout, b, true)
+				writeBoard(g.Out.Stdout, b, isVerbose)
 				return nil
 			})
 		},
 	}
 	cmd.Flags().BoolVarP(&watch, "watch", "w", false, "update after each change, until the release has ended")
+	cmd.Flags().BoolVarP(&isVerbose, "verbose", "v", false, "show each service, step and process")
 	return client.Bind(cmd, session.FlagPoll|session.FlagReplicas)
 }
 
@@ -64,6 +66,7 @@ runs until it is interrupted.`,
 type channelWatcher struct {
 	*view.Watcher
 	client            *session.Client
+	isVerbose         bool
 	sawRunningRelease bool // the watcher has seen a release that was not over
 }
 
@@ -158,7 +161,7 @@ func (w *channelWatcher) newTerminalDisplay() (displayFunc, func()) {
 		if err != nil {
 			fmt.Fprintln(&text, "error:", err)
 		} else {
-			writeBoard(&text, b, false)
+			writeBoard(&text, b, w.isVerbose)
 		}
 		columns, rows := w.client.Out.TerminalSize()
 		drawn := printer.FitToTerminal(text.String(), columns, rows)

@@ -1,6 +1,7 @@
 package observe
 
 import (
+	"context"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -72,6 +73,7 @@ the others. URLs in the plan are reduced to their host, because they may contain
 					return err
 				}
 				run.NewRunner(s).ReadDeadLetters(cmd.Context(), rec)
+				addSuspicion(cmd.Context(), s, rec)
 				report := view.NewReport(rec)
 				if g.Out.IsStructured() {
 					return g.Out.Encode(report)
@@ -81,4 +83,15 @@ the others. URLs in the plan are reduced to their host, because they may contain
 			})
 		},
 	}, session.ReadOnlyFlags)
+}
+
+// addSuspicion adds what the gate suspects at present. A release stores a suspicion only with its next change.
+func addSuspicion(ctx context.Context, s *store.Store, rec *run.Record) {
+	if rec.State.Over() || rec.Facts.Cause != nil {
+		return
+	}
+	b, err := view.NewWatcher(s, rec.Channel).Look(ctx) // the rest of the report needs no processes
+	if err == nil && b.Timeline != nil && b.Release.Began.Equal(rec.Began) {
+		rec.Facts.Cause = b.Timeline.Suspicion
+	}
 }

@@ -2,10 +2,8 @@ package preview
 
 import (
 	"context"
-	"fmt"
 	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -37,19 +35,19 @@ type previewResult struct {
 	Forecast      *foresight.Forecast  `json:"forecast"`
 	Config        []configfile.Preview `json:"config,omitempty"`
 	OfflineReason string               `json:"unknown,omitempty"` // why the processes were not read
-
 }
 
 func newPlanCommand(g *session.Globals) *cobra.Command {
 	client := g.NewClient()
-	offline, only := false, ""
+	offline, isVerbose, only := false, false, ""
 	cmd := &cobra.Command{
-		Use: "plan FILE", Short: "Show the steps of a plan, their likely duration, and risks",
+		Use: "plan FILE", Short: "Show what a plan changes, its risks and its duration",
 		Long: `This command first says whether apply would begin on this host, and what it would refuse or wait
-for. Then it shows the versions that change, the steps, their likely duration, where an operator
-must decide, what the ramp can detect at the current traffic, and the risks. During a release, it
-shows the versions that apply --replace would give. It reads the channel and its processes; without
-Nacos, or with --offline, it reads only the file. It changes nothing.`,
+for. Then it shows the versions that change, the risks, what the ramp can detect at the current
+traffic, the range of the duration, and the phases. --verbose shows each step, and the work that
+the release controls. During a release, plan shows the versions that apply --replace would give.
+It reads the channel and its processes; without Nacos, or with --offline, it reads only the file.
+It changes nothing.`,
 		Example: "bluegreen plan release.yaml\nbluegreen plan release.yaml --offline --stage production",
 		Args:    usage.ExactArgs("FILE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -82,13 +80,14 @@ Nacos, or with --offline, it reads only the file. It changes nothing.`,
 				return g.Out.Encode(all)
 			}
 			for _, f := range all {
-				printForecast(g.Out, f)
+				printForecast(g.Out, f, isVerbose)
 			}
 			return nil
 		},
 	}
 	input.AddStageFlag(cmd, &only, "show this stage of the plan only")
 	cmd.Flags().BoolVar(&offline, "offline", false, "use only the file; do not connect to Nacos")
+	cmd.Flags().BoolVarP(&isVerbose, "verbose", "v", false, "show each step, and the work that the release controls")
 	return client.Bind(cmd, session.ReadOnlyFlags)
 }
 
@@ -146,7 +145,8 @@ func readPreviewData(ctx context.Context, client *session.Client, p *plan.Plan, 
 	})
 }
 
-func printForecast(out *printer.Printer, result previewResult) {
+// printForecast prints whether the release can begin, what it changes, its risks and its time, in this order.
+func printForecast(out *printer.Printer, result previewResult, isVerbose bool) {
 	p, f := result.Plan, result.Forecast
 	if p.Stage != "" {
 		out.Printf("stage %s, channel %s\n", p.Stage, p.Channel)
@@ -161,74 +161,39 @@ func printForecast(out *printer.Printer, result previewResult) {
 	if result.Apply != nil && result.Apply.IsUnchanged {
 		return
 	}
-	printSteps(out, p, f)
-	printStepConditions(out, f)
+	printRisks(out, result)
 	printDuration(out, f)
+	out.Printf("\n")
+	if isVerbose {
+		printDetails(out, p, f)
+		return
+	}
+	printPhases(out, p, f.Timeline)
+	out.Printf("\n--verbose shows each step, and the work that the release controls\n")
+}
+
+// printRisks prints the risks, the safety steps that the release skips, what its ramp can detect, and what the runner may add.
+func printRisks(out *printer.Printer, result previewResult) {
+	f := result.Forecast
+	risks := slices.DeleteFunc(slices.Clone(f.Risks), func(r foresight.Risk) bool { return isInOutlook(result.Apply, r) })
+	if len(risks) == 0 {
+		out.Printf("no risks found\n")
+	} else {
+		out.Printf("risks\n")
+	}
+	for _, r := range risks {
+		out.Printf("  ! %s\n", r)
+	}
 	if f.Skips != "" {
 		out.Printf("%s\n", view.OneLine(f.Skips))
 	}
 	if f.Detects != "" {
 		out.Printf("%s\n", f.Detects)
-	} else if f.Assumes != "" && p.Health() != nil {
+	} else if f.Assumes != "" && result.Plan.Health() != nil {
 		out.Printf("without measured traffic, it is unknown which faults the ramp can detect\n")
 	}
-	printOwnMoves(out, p)
-	if !f.Begins.IsZero() {
-		out.Printf("the release begins at %s, when the next window opens\n", view.Stamp(f.Begins))
-	}
-	for i, line := range f.Coverage.Lines() {
-		if i > 0 {
-			out.Printf("  ")
-		}
-		out.Printf("%s\n", view.OneLine(line.String()))
-	}
-	if len(f.Work) > 0 {
-		out.Printf("\nthe new code gets\n  %s\n", strings.Join(f.Work, "\n  "))
-	}
-	risks := slices.DeleteFunc(slices.Clone(f.Risks), func(r foresight.Risk) bool { return isInOutlook(result.Apply, r) })
-	if len(risks) > 0 {
-		out.Printf("\nrisks\n")
-	}
-	for _, r := range risks {
-		out.Printf("  ! %s\n", r)
-	}
-}
-
-// printSteps prints the timeline. The steps that the runner adds share the number of a step of the plan.
-func printSteps(out *printer.Printer, p *plan.Plan, f *foresight.Forecast) {
-	rows := [][]string{{"", "STEP", "LIKELY", "ENDS AFTER", "GATES"}}
-	for _, s := range f.Timeline.Steps {
-		likely, gates := "", ""
-		end := printer.DescribeStepEnd(plan.Step{Hold: s.Hold, MaxHold: s.MaxHold, Manual: s.IsManual})
-		if s.Likely > 0 {
-			likely = max(time.Second, s.Likely.Round(time.Second)).String()
-		}
-		if s.Progress == timeline.Skipped {
-			likely = "skipped"
-		} else if !s.IsAdded {
-			gates = gateNames(p, f.Steps[s.Number-1].Step)
-		}
-		rows = append(rows, []string{fmt.Sprint(s.Number), s.Title.String(), likely, end, gates})
-	}
-	printer.WriteTable(out.Stdout, rows)
-}
-
-func printDuration(out *printer.Printer, f *foresight.Forecast) {
-	out.Printf("\nduration: likely %s", f.Likely)
-	for _, s := range f.Timeline.Steps {
-		if !s.IsAdded && f.Steps[s.Number-1].Kind == plan.DeployTo {
-			out.Printf(" if a deployment takes %s", s.Likely)
-			break
-		}
-	}
-	if f.People > 0 {
-		out.Printf(", plus the waits for an operator")
-	}
-	out.Printf("; at least %s; planned operator decisions: %s\n", f.AtLeast, formatOccurrenceCount(f.People))
-	if f.Assumes != "" {
-		out.Printf("%s\n", f.Assumes)
-	}
-	out.Printf("the first colour is drained after %s at the earliest\n", f.FirstOut)
+	printOwnMoves(out, result.Plan)
+	out.Printf("\n")
 }
 
 // printOwnMoves says what the runner may do in addition to the steps.
@@ -240,49 +205,4 @@ func printOwnMoves(out *printer.Printer, p *plan.Plan) {
 	if p.Verify.AllowsWitness() && !p.Deploy.Manual {
 		out.Printf("it may also deploy the old code to %s again, as a witness; to forbid that, add to the plan: verify: {witness: false}\n", p.First.Other())
 	}
-}
-
-// printStepConditions prints each condition for the end of a step once, with the numbers of its steps.
-func printStepConditions(out *printer.Printer, f *foresight.Forecast) {
-	var conditions []string
-	numbers := map[string][]string{}
-	for i, s := range f.Steps {
-		if s.WaitsFor != "" && numbers[s.WaitsFor] == nil {
-			conditions = append(conditions, s.WaitsFor)
-		}
-		numbers[s.WaitsFor] = append(numbers[s.WaitsFor], fmt.Sprint(i+1))
-	}
-	out.Printf("\nthe steps wait until\n")
-	for _, text := range conditions {
-		printer.WriteIndented(out.Stdout, strings.Join(numbers[text], ", ")+": "+text)
-	}
-}
-
-func formatOccurrenceCount(n int) string {
-	switch n {
-	case 0:
-		return "never"
-	case 1:
-		return "once"
-	}
-	return fmt.Sprintf("%d times", n)
-}
-
-// gateNames returns the names of a step's gates.
-func gateNames(p *plan.Plan, s plan.Step) string {
-	names := func(indices []int) string {
-		var all []string
-		for _, i := range indices {
-			all = append(all, p.Gates[i].Name)
-		}
-		return strings.Join(all, ", ")
-	}
-	var parts []string
-	if len(s.Before) > 0 {
-		parts = append(parts, "before the step: "+names(s.Before))
-	}
-	if gates := slices.Concat(s.Gates, s.During); len(gates) > 0 {
-		parts = append(parts, names(gates))
-	}
-	return strings.Join(parts, "; ")
 }

@@ -25,7 +25,6 @@ type eventLog struct {
 
 	mu           sync.Mutex
 	lastDetail   string
-	isLastChance bool
 	areUsersHurt bool
 	gateVerdicts map[string]gate.Verdict // the last one by step and gate; at first [gate.Passes]
 	pendingGate  *run.GateResult         // the last answer in the present state, unless it has passed
@@ -46,18 +45,14 @@ func (l *eventLog) logEvent(e timeline.Event) {
 	printer.WriteEvent(l.out, e)
 }
 
-// logChange follows the event of a change. It warns once of the last chance to abort, and reports whether the change is new.
+// logChange follows the event of a change. It reports whether the change is new.
 func (l *eventLog) logChange(c run.Change) (isNew bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if c.Revision <= l.lastSkippedRevision {
 		return false
 	}
-	if c.IsLastChanceToAbort && !l.isLastChance {
-		l.writeLine(c.At, timeline.Runner, printer.LastChance)
-	}
 	l.lastSkippedRevision = c.Revision
-	l.isLastChance = c.IsLastChanceToAbort
 	l.pendingGate = nil
 	return true
 }

@@ -3,6 +3,7 @@ package release
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"strings"
 	"time"
 
@@ -64,8 +65,13 @@ func (v *liveView) describe(ctx context.Context, isTerminal bool) string {
 		printer.WriteSteps(&text, t, liveSteps)
 		printer.WritePresent(&text, t)
 	} else {
-		text.WriteString(cmp.Or(t.Position(), t.State.String()) + "\n")
+		text.WriteString(cmp.Or(t.Position(), t.State.String()))
+		if present, _ := t.Present(); present.Took >= time.Second && t.Next.Command == "" {
+			fmt.Fprintf(&text, " (%s)", present.Took.Round(time.Second))
+		}
+		text.WriteString("\n")
 		printer.WriteFact(&text, "until", printer.FormatUntil(t))
+		printer.WriteSuspicion(&text, t)
 		printer.WriteFact(&text, "time left", printer.FormatTimeLeft(t))
 	}
 	printer.WriteFact(&text, "next", t.Next.Text(v.board.Release.Channel))

@@ -118,5 +118,5 @@ func (r *runner) runToEnd(ctx context.Context, s *store.Store, releases *run.Run
 	if r.events.hasSaid(b.Timeline.Reason) {
 		b.Timeline.Reason = ""
 	}
-	return printRelease(r.client.Out, b)
+	return printRelease(r.client.Out, b, r.events.isVerbose)
 }

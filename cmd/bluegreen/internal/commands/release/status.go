@@ -21,12 +21,13 @@ import (
 
 func newStatusCommand(g *session.Globals) *cobra.Command {
 	client := g.NewClient()
-	return client.Bind(&cobra.Command{
-		Use: "status CHANNEL", Short: "Show the progress of a release, and report its state in the exit code",
-		Long: `This command shows what the release does, how users fare, the time left and the next action. It
-exits 0 if the release is completed, 9 while it runs, 10 if a person has to act (it waits, is
-paused, has failed or was aborted, has no plan, or no process runs it), and 11 if it was given up
-or rolled back.`,
+	isVerbose := false
+	cmd := &cobra.Command{
+		Use: "status CHANNEL", Short: "Show the state of a release, its trouble and the next action",
+		Long: `This command shows any trouble, how users fare, what the release does, the time left and the next
+action. It exits 0 if the release is completed, 9 while it runs, 10 if a person has to act (it
+waits, is paused, has failed or was aborted, has no plan, or no process runs it), and 11 if it was
+given up or rolled back.`,
 		Example: "bluegreen status checkout",
 		Args:    usage.ExactArgs("CHANNEL"),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -49,14 +50,16 @@ or rolled back.`,
 					b.Timeline.Next = timeline.Action{}
 					b.Timeline.Others = nil
 				}
-				err = printRelease(g.Out, b)
-				if !g.Out.IsStructured() {
+				err = printRelease(g.Out, b, isVerbose)
+				if isVerbose && !g.Out.IsStructured() {
 					printer.WriteSteps(g.Out.Stdout, b.Timeline, len(b.Timeline.Steps))
 				}
 				return err
 			})
 		},
-	}, session.ReadOnlyFlags)
+	}
+	cmd.Flags().BoolVarP(&isVerbose, "verbose", "v", false, "show each service and each step")
+	return client.Bind(cmd, session.ReadOnlyFlags)
 }
 
 // readBoard returns the board of a release. If the channel cannot be read, or has moved on from a release that is over,
@@ -74,7 +77,7 @@ func boardOfRecord(rec *run.Record) *view.Board {
 }
 
 // printRelease prints a release and any problem with its processes. It returns nil only if the release is completed.
-func printRelease(out *printer.Printer, b *view.Board) error {
+func printRelease(out *printer.Printer, b *view.Board, isVerbose bool) error {
 	var faults []store.Blocker
 	if b.Status != nil {
 		faults = b.Faults
@@ -95,9 +98,6 @@ func printRelease(out *printer.Printer, b *view.Board) error {
 			Services   timeline.Services `json:"services,omitzero"`
 		}{b.Release.ForDisplay(), b.Unattended, b.Health, b.Harm, faults, b.Legal(), b.Timeline.Services}), result)
 	}
-	printer.WriteSummary(out.Stdout, b)
-	for _, f := range faults {
-		printer.WriteFact(out.Stdout, "problem", f.String())
-	}
+	printer.WriteSummary(out.Stdout, b, isVerbose)
 	return result
 }

@@ -36,7 +36,7 @@ func newOperatorInputCommand(g *session.Globals, name string, in run.Input, shor
 func newPromoteCommand(g *session.Globals) *cobra.Command {
 	client := g.NewClient()
 	return client.Bind(&cobra.Command{
-		Use: "promote CHANNEL [COLOUR]", Short: "Continue a waiting release, or let COLOUR run base groups and jobs too",
+		Use: "promote CHANNEL [COLOUR]", Short: "Continue a waiting release, or give COLOUR all groups and jobs",
 		Example: "bluegreen promote checkout\nbluegreen promote checkout blue",
 		Args:    usage.RequireFirstArg("CHANNEL", 2),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -137,6 +137,9 @@ func sendOperatorInput(ctx context.Context, client *session.Client, channel stri
 		if err != nil {
 			return err
 		}
+		if in == run.Continue && !client.Out.IsStructured() {
+			printLastInput(client.Out, rec)
+		}
 		if err := printReleaseState(client.Out, rec); err != nil || client.IsDryRun {
 			return err
 		}
@@ -151,6 +154,15 @@ func sendOperatorInput(ctx context.Context, client *session.Client, channel stri
 		}
 		return err
 	})
+}
+
+// printLastInput prints the event of the last change. The release may have moved on since the operator has read its state.
+func printLastInput(out *printer.Printer, rec *run.Record) {
+	for _, e := range rec.Timeline(timeline.Input{}).Events {
+		if e.Revision == rec.Revision && e.Actor == timeline.Person {
+			printer.WriteEvent(out.Stdout, e)
+		}
+	}
 }
 
 // abortRelease aborts the channel's release, with or without a plan or another process that runs it.
@@ -195,8 +207,8 @@ func printReleaseState(out *printer.Printer, rec *run.Record) error {
 	printer.WriteFact(out.Stdout, "warning", rec.RemainingWorkText())
 	printer.WriteFact(out.Stdout, "next", t.Next.Text(rec.Channel))
 	printer.WriteFixHint(out.Stdout, rec)
-	if rec.IsLastChanceToAbort() {
-		out.Printf("%s\n", printer.LastChance)
+	if !t.LastChance.IsZero() {
+		out.Printf("%s\n", t.LastChance)
 	}
 	return nil
 }

@@ -1,0 +1,69 @@
+package account
+
+import (
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/control/gate"
+	"github.com/bluegreen-go/bluegreen/control/internal/message"
+	"github.com/bluegreen-go/bluegreen/control/run/internal/record"
+	"github.com/bluegreen-go/bluegreen/control/timeline"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+var (
+	eventSuspicion   = message.Declare("timeline.event.suspicion", "has a suspicion: %s")
+	eventExample     = message.Declare("timeline.event.example", "example: %s")
+	eventNoSuspicion = message.Declare("timeline.event.no-suspicion", "no longer suspects %s")
+)
+
+// suspicionGap is how long a suspicion must be absent before it counts as dropped. Evidence near its threshold comes and goes.
+const suspicionGap = 15 * time.Second
+
+// SuspicionWatch follows the service that the verdict suspects. The zero value is ready.
+type SuspicionWatch struct {
+	// Found has the suspicions so far. The runner stores them with the next change of the release.
+	Found []record.Suspicion
+
+	service string // "": there is no suspicion
+	seenAt  time.Time
+}
+
+// Observe returns an event if a verdict begins or ends a suspicion. h is nil while the colours are not compared.
+func (w *SuspicionWatch) Observe(rec *record.Record, h *gate.Health, reports []sdk.Report, now time.Time) []timeline.Event {
+	suspected := w.service
+	switch {
+	case rec.State.IsAsking, len(rec.ComparingGates()) == 0: // the question or the abort has the figures
+		w.service = ""
+	case h == nil:
+	case len(h.Findings) > 0:
+		f := h.Findings[0]
+		if w.service, w.seenAt = f.Service, now; f.Service != suspected {
+			s := newSuspicion(rec, f, reports, now)
+			w.Found = append(w.Found, s)
+			return []timeline.Event{suspicionEvent(s)}
+		}
+	case suspected != "" && now.Sub(w.seenAt) >= suspicionGap:
+		w.service = ""
+		return []timeline.Event{newEvent(now, timeline.Gate, eventNoSuspicion.New(suspected))}
+	}
+	return nil
+}
+
+func newSuspicion(rec *record.Record, f gate.Finding, reports []sdk.Report, now time.Time) record.Suspicion {
+	s := record.Suspicion{At: now, Figures: record.TruncateReason(f.String())}
+	if f.IsOfBystander {
+		s.Figures += "; this service has nothing to do with the release"
+	}
+	if c := rec.CauseOf(f, reports); c != nil && len(c.Examples) > 0 {
+		s.Example = &c.Examples[0]
+	}
+	return s
+}
+
+func suspicionEvent(s record.Suspicion) timeline.Event {
+	text := eventSuspicion.New(s.Figures)
+	if s.Example != nil {
+		text = message.Join(text, eventExample.New(s.Example.Text()))
+	}
+	return newEvent(s.At, timeline.Gate, text)
+}
