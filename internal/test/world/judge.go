@@ -30,6 +30,7 @@ const (
 	unattended  = "orderly release needed a person"
 	truthful    = "timeline is untrue"
 	helpful     = "next action is refused"
+	wellAdvised = "next action does harm"
 	stuck       = "stuck"
 	wrongEnd    = "wrong end"
 	invalid     = "invalid story"

@@ -53,7 +53,8 @@ func (j *judge) watchTimeline() {
 		withLock(&j.mu, func() { j.counts.Timelines++ })
 		j.checkShownShare(b)
 		j.checkNextAction(b)
-		if badIntervals >= sufferingIntervals && j.isHarmGoingOn() {
+		areUsersHurt := badIntervals >= sufferingIntervals && j.isHarmGoingOn()
+		if j.checkAdvice(b, areUsersHurt); areUsersHurt {
 			j.checkNothingIsHealthy(b)
 		}
 	}
@@ -96,6 +97,8 @@ func (j *judge) checkNextAction(b *view.Board) {
 	hasInput := next != "" && next != "run"
 	if repeated := repeatedInput(b.Release); next == "get" && repeated != "" {
 		next = string(repeated)
+	} else if next == "get" && status == run.Waiting { // the operator promotes after the doubt has ended
+		next = string(run.Continue)
 	}
 	if (isStopped || hasInput) && !slices.Contains(b.Legal(), run.Input(next)) {
 		j.breaks(helpful, "the next action is %q while the release is %s; it accepts %v", next, status, b.Legal())
@@ -110,7 +113,8 @@ func (j *judge) checkNothingIsHealthy(b *view.Board) {
 	if b.Release.Baseline("").Failed > sufferingPart/4 || bad != nil && bad.kind == "rejects" {
 		return
 	}
-	if t.Users.State == timeline.AsBefore || strings.HasPrefix(t.Verdict, "healthy") || b.Health != nil && b.Health.State == gate.Healthy {
+	clearsCode := strings.HasPrefix(t.Verdict, "healthy") || b.Health != nil && b.Health.State == gate.Healthy
+	if t.Users.State == timeline.AsBefore || clearsCode && !j.world.hasOnlyBystanderTrouble() {
 		j.breaks(truthful, "users suffer, but it shows %q and %q", t.Users.Text, t.Verdict)
 	}
 }

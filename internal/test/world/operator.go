@@ -50,6 +50,10 @@ func (o *operator) isAlarmed() bool {
 
 // release applies the plan, and attends to it until it is over.
 func (w *world) release() {
+	if w.FollowsAdvice {
+		w.followAdvice()
+		return
+	}
 	o := &w.operator
 	apply := []string{"apply", w.writePlan(newVersion)}
 	if w.FailsFast {

@@ -108,12 +108,15 @@ func (*Shop) startTime(service string) time.Duration {
 	return seconds[sum%len(seconds)] * time.Second
 }
 
-// previewTime returns [Shop.Preview]. s may be nil.
-func (s *Shop) previewTime() time.Duration {
-	if s == nil {
+// previewTime returns how long the traffic runs before the operator's last plan, in addition to the lead time.
+func (s *Story) previewTime() time.Duration {
+	switch {
+	case s.FollowsAdvice:
+		return measuringTime
+	case s.Shop == nil:
 		return 0
 	}
-	return s.Preview
+	return s.Shop.Preview
 }
 
 // preview types plan before the processes have measured their traffic, and again just before the release.

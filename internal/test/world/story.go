@@ -46,7 +46,9 @@ type Story struct {
 	Code   func(Call) Effect                   // changes the behaviour of services; it is called concurrently
 	RateAt func(elapsed time.Duration) float64 // replaces Rate
 	Until  string                              // the story ends at this moment, if it has not ended before
-	Shop   *Shop                               // nil: a train has the services of train.go
+	// FollowsAdvice means that the operator types plan, status and report, and only those other commands that status advises.
+	FollowsAdvice bool
+	Shop          *Shop // nil: a train has the services of train.go
 
 	observesWitness bool           // see [RunAndJudgeWitness]
 	window          *witnessWindow // of the run with a witness; nil in that run

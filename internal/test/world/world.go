@@ -147,7 +147,7 @@ func Run(t *testing.T, command Command, s Story, seed uint64) (result Result) {
 
 func (w *world) run() Result {
 	ctx, end := context.WithCancel(context.Background())
-	w.ctx, w.appliedAt = ctx, time.Now().Add(bootTime+idleTime+leadTime+w.Shop.previewTime())
+	w.ctx, w.appliedAt = ctx, time.Now().Add(bootTime+idleTime+leadTime+w.previewTime())
 	w.record.Store(&run.Record{})
 	w.rules.Store(&sdk.Channel{})
 	w.nacos.init(w)
@@ -164,12 +164,12 @@ func (w *world) run() Result {
 	if w.Guarded != "" {
 		w.tasks.Go(w.superviseGuard)
 	}
-	time.Sleep(time.Until(w.appliedAt) - leadTime - w.Shop.previewTime())
+	time.Sleep(time.Until(w.appliedAt) - leadTime - w.previewTime())
 	load, stopLoad := context.WithCancel(ctx)
 	w.traffic = load
 	w.tasks.Go(func() { w.sendRequests(load, w.userRate, false) })
 	time.Sleep(leadTime)
-	if w.Shop.previewTime() > 0 {
+	if w.Shop != nil && w.Shop.Preview > 0 {
 		w.preview()
 	}
 	var footprints []Footprint

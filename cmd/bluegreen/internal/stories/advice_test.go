@@ -1,0 +1,35 @@
+package stories
+
+import (
+	"regexp"
+	"testing"
+
+	"github.com/bluegreen-go/bluegreen/control/run"
+)
+
+// manualAcceptance is the plan that docs/release-night.md teaches, with a short ramp.
+const manualAcceptance = "ramp: {steps: [50], hold: 30s}\nverify: {manual: true}\n"
+
+// The operator of these stories types whatever status advises. The judge checks each advice in between.
+func TestAdviceCompletesGoodCodeAndTakesBadCodeBack(t *testing.T) {
+	for name, tt := range map[string]struct {
+		story string
+		end   run.Status
+		says  string
+	}{
+		"a bystander fails":       {"train=5 stale:pay@share-blue", run.Completed, `(?s)users: worse .* nothing to do with it: pay.*next: bluegreen promote`},
+		"a database fails":        {"database:50/100s@drain-green", run.Completed, `next: bluegreen get shop \(do not promote yet`},
+		"the code fails late":     {"bad:stock-fails@waiting", run.GivenUp, `next: bluegreen rollback`},
+		"the code is slow late":   {"bad:stock-slow@waiting", run.GivenUp, `next: bluegreen rollback`},
+		"the code stalls in work": {"work=messages bad:stock-stalls@waiting", run.GivenUp, `next: bluegreen rollback`},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := parse(t, "processes=1 rate=6 "+tt.story)
+			s.Plan, s.FollowsAdvice = manualAcceptance, true
+			r := tell(t, s, 1)
+			if r.Record.State.Status != tt.end || !regexp.MustCompile(tt.says).MatchString(r.Journal) {
+				t.Errorf("got %+v, want it %s, and the output %q", r.Record.State, tt.end, tt.says)
+			}
+		})
+	}
+}
