@@ -1,6 +1,7 @@
 package jobstatus
 
 import (
+	"regexp"
 	"strings"
 	"time"
 
@@ -35,6 +36,22 @@ func ParseSchedule(text string) (s Schedule) {
 	}
 	s.inUTC = job.Cron("CRON_TZ=UTC " + text[:max(0, end)])
 	return s
+}
+
+// zoneSuffix matches the UTC offsets in January and July, with which the text of a schedule ends.
+var zoneSuffix = regexp.MustCompile(` (?:Z|([+-]\d\d:\d\d))/(?:Z|([+-]\d\d:\d\d))$`)
+
+// DescribeSchedule returns the result of [job.Schedule.String] with its time zone in words.
+func DescribeSchedule(text string) string {
+	m := zoneSuffix.FindStringSubmatch(text)
+	if m == nil {
+		return text
+	}
+	zone := "UTC" + m[1]
+	if m[2] != m[1] {
+		zone += ", in July UTC" + m[2]
+	}
+	return strings.TrimSuffix(text, m[0]) + " (" + zone + ")"
 }
 
 // Next returns the first trigger time after t, or the zero time. It ignores summer time.

@@ -73,7 +73,7 @@ func writeJobs(out io.Writer, all []*jobStatus) {
 		if s.Hold != nil {
 			hold = s.Hold.String()
 		}
-		rows = append(rows, []string{s.Service, s.Job, printer.DashIfEmpty(s.Schedule), s.describeShards(), s.describeProcesses(), hold, s.describeLastRun(), s.describeNextRun()})
+		rows = append(rows, []string{s.Service, s.Job, printer.DashIfEmpty(jobstatus.DescribeSchedule(s.Schedule)), s.describeShards(), s.describeProcesses(), hold, s.describeLastRun(), s.describeNextRun()})
 	}
 	printer.WriteTable(out, rows)
 }
@@ -198,7 +198,7 @@ func writeJob(out io.Writer, s *jobStatus) {
 	if s.Revision == 0 {
 		agreed = "not yet"
 	}
-	rows := [][]string{{"Job:", s.Service + " " + s.Job}, {"Schedule:", printer.DashIfEmpty(s.Schedule)}, {"Shards:", fmt.Sprint(len(s.Items))}, {"Agreed on:", agreed}}
+	rows := [][]string{{"Job:", s.Service + " " + s.Job}, {"Schedule:", printer.DashIfEmpty(jobstatus.DescribeSchedule(s.Schedule))}, {"Shards:", fmt.Sprint(len(s.Items))}, {"Agreed on:", agreed}}
 	if s.Manual != nil {
 		rows = append(rows, []string{"Manual run:", view.Stamp(s.Manual.At) + " " + s.Manual.String()})
 	}
