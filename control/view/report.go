@@ -43,7 +43,8 @@ func NewReport(rec *run.Record) *Report {
 		account: rec.Timeline(timeline.Input{}),
 	}
 	r.Services = r.account.Services
-	r.isSuspicion = rec.State.Why == "" && !rec.State.Over() && !rec.State.IsRollback() && !rec.State.ReturnsFirstColor()
+	r.isSuspicion = rec.State.Why == "" && slices.Contains([]run.Status{run.Running, run.Holding, run.Waiting, run.Paused}, rec.State.Status) &&
+		!rec.State.IsRollback() && !rec.State.ReturnsFirstColor()
 	if !r.Ended.IsZero() { // also a replaced release
 		r.account.Next = timeline.Action{}
 	}

@@ -33,3 +33,10 @@ func TestAdviceCompletesGoodCodeAndTakesBadCodeBack(t *testing.T) {
 		})
 	}
 }
+
+func TestReportHasASuspicionWhileItLasts(t *testing.T) {
+	r := tell(t, parse(t, "services=1 processes=1 rate=12 ramp=watched unattended=true bad:order-fails@start get@share-blue+8s"), 1)
+	if want := regexp.MustCompile(`## Suspicion\n.*\n.*- order GET /order: .*\n.*log ID`); !want.MatchString(r.Journal) {
+		t.Errorf("the journal lacks %q", want)
+	}
+}
