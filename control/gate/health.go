@@ -3,10 +3,10 @@ package gate
 import (
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/control/gate/internal/aggregate"
 	"github.com/bluegreen-go/bluegreen/control/gate/internal/compare"
 	"github.com/bluegreen-go/bluegreen/control/gate/internal/decide"
 	"github.com/bluegreen-go/bluegreen/control/gate/internal/explain"
-	"github.com/bluegreen-go/bluegreen/control/gate/internal/measure"
 	"github.com/bluegreen-go/bluegreen/control/gate/internal/reference"
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -40,7 +40,7 @@ type Trial struct {
 	isFinal            bool // the old code is about to go
 	precedesAcceptance bool // an operator is about to accept the new code
 	// What a [Monitor] remembers; nil: only the reports and the present rules count.
-	histories measure.Histories
+	histories aggregate.Histories
 	shares    reference.Timeline
 }
 
@@ -64,7 +64,7 @@ func Judge(t Trial) *Health {
 	if !t.Channel.IsActive() {
 		return nil
 	}
-	fleet := measure.Read(t.Channel, t.New, t.Reports, t.Now, t.histories)
+	fleet := aggregate.Read(t.Channel, t.New, t.Reports, t.Now, t.histories)
 	if fleet == nil {
 		return nil
 	}
@@ -78,7 +78,7 @@ func Judge(t Trial) *Health {
 	return newHealth(fleet, &tests, decision)
 }
 
-func (t *Trial) runTests(fleet *measure.Fleet, references reference.Chooser) compare.Result {
+func (t *Trial) runTests(fleet *aggregate.Fleet, references reference.Chooser) compare.Result {
 	crashes := map[string]compare.Crashes{}
 	for service, c := range t.Crashes {
 		crashes[service] = compare.Crashes(c)
@@ -89,7 +89,7 @@ func (t *Trial) runTests(fleet *measure.Fleet, references reference.Chooser) com
 	})
 }
 
-func (t *Trial) explainSignals(fleet *measure.Fleet, tests *compare.Result) (all []explain.Explained) {
+func (t *Trial) explainSignals(fleet *aggregate.Fleet, tests *compare.Result) (all []explain.Explained) {
 	x := explain.Explainer{Fleet: fleet, Series: tests.Series, Accepted: t.Accepted}
 	if t.Settings != nil {
 		x.Expected = t.Settings.Expect

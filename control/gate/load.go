@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/control/gate/internal/aggregate"
 	"github.com/bluegreen-go/bluegreen/control/gate/internal/compare"
-	"github.com/bluegreen-go/bluegreen/control/gate/internal/measure"
 	"github.com/bluegreen-go/bluegreen/internal/outcome"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -30,7 +30,7 @@ func Loads(ch *sdk.Channel, reports []sdk.Report, now time.Time) map[string]sdk.
 			sums[serviceColor{service, color}] = &loadSum{}
 		}
 	}
-	fleet := measure.ReadIntervals(ch, sdk.Neutral, reports, now, nil)
+	fleet := aggregate.ReadIntervals(ch, sdk.Neutral, reports, now, nil)
 	from, to := lastReportedMinute(fleet)
 	for _, service := range ch.Services {
 		for _, k := range fleet.Service(service).Keys {
@@ -57,7 +57,7 @@ func Loads(ch *sdk.Channel, reports []sdk.Report, now time.Time) map[string]sdk.
 
 // lastReportedMinute returns the last minute that all processes have reported, or the part of it that has
 // requests and is in all reports.
-func lastReportedMinute(fleet *measure.Fleet) (from, to outcome.Slot) {
+func lastReportedMinute(fleet *aggregate.Fleet) (from, to outcome.Slot) {
 	to = min(fleet.FirstIncompleteSlot, outcome.SlotOf(fleet.Now))
 	from = to - 1
 	for _, s := range fleet.Services {
@@ -67,7 +67,7 @@ func lastReportedMinute(fleet *measure.Fleet) (from, to outcome.Slot) {
 			}
 		}
 	}
-	return max(from, to-measure.SlotsPerMinute, min(fleet.FirstCommonSlot, to-1)), to
+	return max(from, to-aggregate.SlotsPerMinute, min(fleet.FirstCommonSlot, to-1)), to
 }
 
 // loadSum adds up the processes of one colour. The rates are per second.

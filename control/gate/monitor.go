@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/control/gate/internal/measure"
+	"github.com/bluegreen-go/bluegreen/control/gate/internal/aggregate"
 	"github.com/bluegreen-go/bluegreen/control/internal/fleet"
 	"github.com/bluegreen-go/bluegreen/control/internal/reporting"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -33,7 +33,7 @@ type Monitor struct {
 	revision       int64     // of the channel at the last call
 	lastObservedAt time.Time // of the last call
 	processes      map[string]*watchedProcess
-	histories      measure.Histories
+	histories      aggregate.Histories
 	shares         shareRecord
 }
 
@@ -60,7 +60,7 @@ func (m *Monitor) Judge(ctx context.Context, t Trial, unreadable error, load fun
 	var missing []string
 	m.mu.Lock()
 	if m.processes == nil || m.release != t.Channel.Release.ID || !t.Channel.IsActive() {
-		m.processes, m.histories, m.release = map[string]*watchedProcess{}, measure.Histories{}, t.Channel.Release.ID
+		m.processes, m.histories, m.release = map[string]*watchedProcess{}, aggregate.Histories{}, t.Channel.Release.ID
 		m.shares = shareRecord{}
 	}
 	m.shares.observe(t.Channel)

@@ -4,13 +4,13 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/bluegreen-go/bluegreen/control/gate/internal/aggregate"
 	"github.com/bluegreen-go/bluegreen/control/gate/internal/compare"
-	"github.com/bluegreen-go/bluegreen/control/gate/internal/measure"
 	"github.com/bluegreen-go/bluegreen/control/internal/stats"
 )
 
 // addService adds the verdict on one service of the channel.
-func (h *Health) addService(s *measure.Service, tests *compare.Result) {
+func (h *Health) addService(s *aggregate.Service, tests *compare.Result) {
 	evidence := evidenceOf(s, tests)
 	h.Services[s.Name] = h.stateOfService(s.Name, evidence, tests)
 	switch {
@@ -28,7 +28,7 @@ func (h *Health) addService(s *measure.Service, tests *compare.Result) {
 }
 
 // evidenceOf returns the state that the requests of a service allow if it has no finding.
-func evidenceOf(s *measure.Service, tests *compare.Result) State {
+func evidenceOf(s *aggregate.Service, tests *compare.Result) State {
 	switch requests := tests.TestedRequests(s.Name); {
 	case !s.IsOnBothColors:
 		return evidenceWithoutOldCode(s)
@@ -42,7 +42,7 @@ func evidenceOf(s *measure.Service, tests *compare.Result) State {
 
 // evidenceWithoutOldCode is like [evidenceOf] for a service that the release adds or removes. Each failure takes as many
 // further requests as a service without failures needs.
-func evidenceWithoutOldCode(s *measure.Service) State {
+func evidenceWithoutOldCode(s *aggregate.Service) State {
 	all, _ := s.AllCalls.Failures()
 	for _, o := range s.Operations {
 		if is, _ := o.Failures(); o.IsBackground() {

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/control/gate/internal/measure"
+	"github.com/bluegreen-go/bluegreen/control/gate/internal/aggregate"
 	"github.com/bluegreen-go/bluegreen/internal/outcome"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -34,7 +34,7 @@ type flowKey struct {
 
 // ReadTraffic adds up the reports.
 func ReadTraffic(ch *sdk.Channel, reports []sdk.Report, now time.Time) *Traffic {
-	fleet := measure.ReadIntervals(ch, sdk.Neutral, reports, now, nil)
+	fleet := aggregate.ReadIntervals(ch, sdk.Neutral, reports, now, nil)
 	from, to := lastReportedMinute(fleet)
 	t := &Traffic{
 		From: from.Time(), Until: to.Time(), stepStart: outcome.SlotOf(ch.Publish.At) + 1,
@@ -61,7 +61,7 @@ func ReadTraffic(ch *sdk.Channel, reports []sdk.Report, now time.Time) *Traffic 
 	return t
 }
 
-func (t *Traffic) add(s *measure.Service, kind outcome.Kind, in measure.Interval) {
+func (t *Traffic) add(s *aggregate.Service, kind outcome.Kind, in aggregate.Interval) {
 	if kind == outcome.Entry || kind == outcome.Log && s.IsInChannel {
 		t.services[""].add(kind, in)
 	}
@@ -142,7 +142,7 @@ func (f *flow) markCounted() {
 	}
 }
 
-func (f *flow) add(kind outcome.Kind, in measure.Interval) {
+func (f *flow) add(kind outcome.Kind, in aggregate.Interval) {
 	if f.intervals == nil {
 		f.intervals = map[flowKey]*outcome.Interval{}
 	}

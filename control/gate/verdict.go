@@ -6,10 +6,10 @@ import (
 	"strings"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/control/gate/internal/aggregate"
 	"github.com/bluegreen-go/bluegreen/control/gate/internal/compare"
 	"github.com/bluegreen-go/bluegreen/control/gate/internal/decide"
 	"github.com/bluegreen-go/bluegreen/control/gate/internal/explain"
-	"github.com/bluegreen-go/bluegreen/control/gate/internal/measure"
 	"github.com/bluegreen-go/bluegreen/internal/outcome"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -83,7 +83,7 @@ var stateOfDecision = map[decide.State]State{decide.Undecided: Undecided, decide
 func severity(s State) int { return slices.Index([]State{Undecided, Different, Worse}, s) }
 
 // newHealth returns the public form of a decision, and says how much evidence it has.
-func newHealth(fleet *measure.Fleet, tests *compare.Result, d decide.Decision) *Health {
+func newHealth(fleet *aggregate.Fleet, tests *compare.Result, d decide.Decision) *Health {
 	h := &Health{
 		New: fleet.New, Services: map[string]State{}, ByKey: fleet.Channel.Key != "", ReportedUntil: fleet.ReportedUntil, RetestPercent: d.RetestPercent,
 		Findings: newFindings(d.Findings, stateOfDecision[d.State], fleet.New), Notes: newFindings(d.Notes, Different, fleet.New),

@@ -15,7 +15,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/notify"
 	"github.com/bluegreen-go/bluegreen/control/run/internal/announce"
 	"github.com/bluegreen-go/bluegreen/control/run/internal/record"
-	"github.com/bluegreen-go/bluegreen/control/run/internal/storage"
+	"github.com/bluegreen-go/bluegreen/control/run/internal/recordstore"
 )
 
 // beginRelease returns a release that has just begun, from a plan with additional lines.
@@ -50,13 +50,13 @@ func TestReceiversGetEventsOfRelease(t *testing.T) {
 		rec.Log = append(rec.Log, Change{Revision: int64(len(rec.Log) + 1), By: "ann", Input: in, Status: status, Step: step, Why: "because"})
 	}
 	add(record.Begin, Running, "activate")
-	first := announce.New(storage.Client{Log: slog.New(slog.DiscardHandler)}, "")
+	first := announce.New(recordstore.Client{Log: slog.New(slog.DiscardHandler)}, "")
 	first.Changes(t.Context(), rec.internal())
 	add(Done, Running, "activate")
 	first.Changes(t.Context(), rec.internal())
 	first.Changes(t.Context(), rec.internal())
 	first.Close()
-	second := announce.New(storage.Client{Log: slog.New(slog.DiscardHandler)}, "")
+	second := announce.New(recordstore.Client{Log: slog.New(slog.DiscardHandler)}, "")
 	second.Changes(t.Context(), rec.internal())
 	second.Close()
 	var ids []string
@@ -76,7 +76,7 @@ func TestReceiversGetEventsOfRelease(t *testing.T) {
 func TestUnreachableReceiverDoesNotStopRelease(t *testing.T) {
 	rec := beginRelease(t, "notify: [{url: 'http://127.0.0.1:1', events: [finished]}, {url: 'http://127.0.0.1:1', secretFromEnv: BLUEGREEN_TEST_UNSET}]\n")
 	var log strings.Builder
-	n := announce.New(storage.Client{Log: slog.New(slog.NewTextHandler(&log, nil))}, "")
+	n := announce.New(recordstore.Client{Log: slog.New(slog.NewTextHandler(&log, nil))}, "")
 	n.Changes(t.Context(), rec.internal())
 	n.Close()
 	if !strings.Contains(log.String(), "BLUEGREEN_TEST_UNSET is not set") {

@@ -8,8 +8,8 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/control/run/internal/observe"
 	"github.com/bluegreen-go/bluegreen/control/run/internal/record"
+	"github.com/bluegreen-go/bluegreen/control/run/internal/recordstore"
 	"github.com/bluegreen-go/bluegreen/control/run/internal/steps"
-	"github.com/bluegreen-go/bluegreen/control/run/internal/storage"
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/control/timeline"
 )
@@ -48,8 +48,8 @@ func NewRunner(s *store.Store, opts ...Option) *Runner {
 	return r
 }
 
-func (r *Runner) client() storage.Client {
-	return storage.Client{Store: r.store, Author: r.author, Log: r.log}
+func (r *Runner) client() recordstore.Client {
+	return recordstore.Client{Store: r.store, Author: r.author, Log: r.log}
 }
 
 func (r *Runner) reader() observe.Reader {

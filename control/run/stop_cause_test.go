@@ -13,7 +13,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/internal/cause"
 	"github.com/bluegreen-go/bluegreen/control/notify"
 	"github.com/bluegreen-go/bluegreen/control/run/internal/announce"
-	"github.com/bluegreen-go/bluegreen/control/run/internal/storage"
+	"github.com/bluegreen-go/bluegreen/control/run/internal/recordstore"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -58,7 +58,7 @@ func TestMessageOfAnAbortHasItsCauseAndNoSecret(t *testing.T) {
 	rec := beginRelease(t, fmt.Sprintf("note: redis://:hunter2@cache\nnotify: [{url: %q, events: [aborting]}]\n", srv.URL))
 	rec.Log = []Change{{Revision: 9, Input: GateBad, Status: Aborting}}
 	rec.Facts.Cause = &cause.Cause{Service: "order", Operation: "Place", Color: sdk.Blue, Examples: []cause.Example{{ID: "a1", Trace: cause.Sampled, Link: "https://traces.example/a1"}}}
-	n := announce.New(storage.Client{Log: slog.New(slog.DiscardHandler)}, "")
+	n := announce.New(recordstore.Client{Log: slog.New(slog.DiscardHandler)}, "")
 	n.Changes(t.Context(), rec.internal())
 	n.Close()
 	if m := <-received; !strings.HasPrefix(m.Cause, "order Place: ") || !strings.HasSuffix(m.Examples, "trace a1 https://traces.example/a1") || m.Note != "redis://cache" {

@@ -6,7 +6,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/control/run/internal/lease"
 	"github.com/bluegreen-go/bluegreen/control/run/internal/record"
-	"github.com/bluegreen-go/bluegreen/control/run/internal/storage"
+	"github.com/bluegreen-go/bluegreen/control/run/internal/recordstore"
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -51,7 +51,7 @@ const (
 
 const (
 	// Prefix + channel is the ID of the document that stores a channel's release.
-	Prefix = storage.Prefix
+	Prefix = recordstore.Prefix
 	// RunnersPrefix + channel is the ID of the document with the heartbeats of the processes that run it.
 	RunnersPrefix = lease.RunnersPrefix
 	// LastChance is the warning for [Record.IsLastChanceToAbort].

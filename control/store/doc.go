@@ -29,6 +29,6 @@
 //   - S3: a service enters an active channel only after the channel has claimed it in the index.
 package store
 
-// Files: internal/release runs the steps, internal/operation/wait.go waits between them, and
+// Files: internal/sequence runs the steps, internal/operation/wait.go waits between them, and
 // internal/storage/publish.go publishes. internal/drain/withdrawal.go waits for a withdrawn colour, and
 // internal/precondition/differences.go refuses unsafe differences.

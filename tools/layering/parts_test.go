@@ -21,13 +21,13 @@ var storeLayers = layers{"/control/store/internal/", [][]string{
 	{"drain", "processes", "edit", "lanes", "configs"},
 	{"deployment", "inspect"},
 	{"precondition"},
-	{"release"},
+	{"sequence"},
 }}
 
 var runnerLayers = layers{"/control/run/internal/", [][]string{
 	{"record", "clock"},
 	{"lease", "account"},
-	{"storage"},
+	{"recordstore"},
 	{"gates", "announce"},
 	{"checks"},
 	{"observe"},
@@ -71,7 +71,7 @@ func TestPartsImportOnlyLowerLayers(t *testing.T) {
 
 func TestLayersRefuseImportsSidewaysAndUpwards(t *testing.T) {
 	prefix := storeLayers.prefix
-	p := pkg{path: prefix + "drain", imports: []string{"/sdk", prefix + "operation", prefix + "edit", prefix + "release"}}
+	p := pkg{path: prefix + "drain", imports: []string{"/sdk", prefix + "operation", prefix + "edit", prefix + "sequence"}}
 	if got, want := storeLayers.sameOrHigherImports(p), p.imports[2:]; !slices.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}

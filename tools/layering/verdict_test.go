@@ -7,7 +7,7 @@ import (
 )
 
 // verdictStages lists the parts of control/gate in the order in which a verdict passes them.
-var verdictStages = []string{"measure", "reference", "compare", "explain", "decide"}
+var verdictStages = []string{"aggregate", "reference", "compare", "explain", "decide"}
 
 func TestStagesOfTheVerdictImportOnlyEarlierOnes(t *testing.T) {
 	const prefix = "/control/gate/internal/"

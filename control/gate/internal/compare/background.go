@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/control/gate/internal/measure"
+	"github.com/bluegreen-go/bluegreen/control/gate/internal/aggregate"
 	"github.com/bluegreen-go/bluegreen/control/internal/fleet"
 	"github.com/bluegreen-go/bluegreen/control/internal/stats"
 	"github.com/bluegreen-go/bluegreen/internal/inventory"
@@ -16,10 +16,10 @@ import (
 // rarely for a statistical test, so their number in a service decides: one run may have failed by chance and is a
 // suspicion, two are a change, and a few are breakage.
 func (t *serviceTests) addFailedJobs(found []Signal) []Signal {
-	failed := slices.DeleteFunc(slices.Clone(t.Operations), func(o *measure.Operation) bool { return !t.isFailedJob(o) })
+	failed := slices.DeleteFunc(slices.Clone(t.Operations), func(o *aggregate.Operation) bool { return !t.isFailedJob(o) })
 	confirmedRuns := int64(0) // the old code has reported the same seconds
 	for _, o := range failed {
-		is := measure.CountFailures(&o.New)
+		is := aggregate.CountFailures(&o.New)
 		confirmedRuns += is.Earlier.Bad + is.Settled.Bad
 	}
 	for _, o := range failed {
@@ -46,7 +46,7 @@ func (s *Signal) isFailureOf(operation string) bool {
 	return s.Operation == operation && s.Subject() == subjectFailures
 }
 
-func (t *serviceTests) isFailedJob(o *measure.Operation) bool {
+func (t *serviceTests) isFailedJob(o *aggregate.Operation) bool {
 	if o.Kind != outcome.Job {
 		return false
 	}

@@ -10,7 +10,7 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/bluegreen-go/bluegreen/control/gate/internal/measure"
+	"github.com/bluegreen-go/bluegreen/control/gate/internal/aggregate"
 	"github.com/bluegreen-go/bluegreen/control/gate/internal/reference"
 	"github.com/bluegreen-go/bluegreen/control/internal/stats"
 	"github.com/bluegreen-go/bluegreen/control/plan"
@@ -30,7 +30,7 @@ const (
 
 // Input contains the results of the earlier stages, and the settings.
 type Input struct {
-	Fleet              *measure.Fleet
+	Fleet              *aggregate.Fleet
 	References         reference.Chooser
 	Settings           *plan.Health // nil: the defaults
 	Crashes            map[string]Crashes
@@ -55,7 +55,7 @@ type Result struct {
 // serviceTests runs the tests of one service.
 type serviceTests struct {
 	*Input
-	*measure.Service
+	*aggregate.Service
 	tolerance plan.Tolerance
 	warmSlot  outcome.Slot // the end of the new code's warm-up
 	series    []*Series
@@ -120,7 +120,7 @@ func BudgetOf(settings *plan.Health) stats.Budget {
 
 // toleranceOf returns the tolerance of a service. A caller passes on the failures and delays of the
 // services that it calls, so it tolerates as much as the plan allows them.
-func (in *Input) toleranceOf(s *measure.Service) plan.Tolerance {
+func (in *Input) toleranceOf(s *aggregate.Service) plan.Tolerance {
 	t := in.Settings.ToleranceOf(s.Name)
 	if in.Settings == nil {
 		return t

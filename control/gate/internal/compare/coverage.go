@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/bluegreen-go/bluegreen/control/gate/internal/measure"
+	"github.com/bluegreen-go/bluegreen/control/gate/internal/aggregate"
 	"github.com/bluegreen-go/bluegreen/control/internal/stats"
 	"github.com/bluegreen-go/bluegreen/internal/outcome"
 )
@@ -61,33 +61,33 @@ func (t *serviceTests) listWithoutOldCode() (done []Coverage) {
 	return done
 }
 
-func (t *serviceTests) isExpectedOnNewCode(o *measure.Operation) bool {
+func (t *serviceTests) isExpectedOnNewCode(o *aggregate.Operation) bool {
 	if t.HasRemoved(o.Key) {
 		return false
 	}
 	if o.Operation != "" {
 		return true
 	}
-	isNamedCall := func(o *measure.Operation) bool { return o.Kind == outcome.Call && o.Operation != "" }
+	isNamedCall := func(o *aggregate.Operation) bool { return o.Kind == outcome.Call && o.Operation != "" }
 	return o.Old.Sum(outcome.Ended).All() > 0 && !slices.ContainsFunc(t.Operations, isNamedCall)
 }
 
 // isDoneInOtherGroup reports whether the new code has handled the topic of an operation in the base group or in a
 // coloured group. All of them call the same handler.
-func (t *serviceTests) isDoneInOtherGroup(o *measure.Operation) bool {
-	return o.Kind == outcome.Message && slices.ContainsFunc(t.Operations, func(other *measure.Operation) bool {
+func (t *serviceTests) isDoneInOtherGroup(o *aggregate.Operation) bool {
+	return o.Kind == outcome.Message && slices.ContainsFunc(t.Operations, func(other *aggregate.Operation) bool {
 		is, _ := other.Failures()
 		return other.Kind == o.Kind && is.Total > is.Bad && outcome.InAnyGroup(other.Operation) == outcome.InAnyGroup(o.Operation)
 	})
 }
 
 // isBusy reports whether the totals of the new code should have requests of an operation.
-func (t *serviceTests) isBusy(o *measure.Operation) bool {
+func (t *serviceTests) isBusy(o *aggregate.Operation) bool {
 	return !t.IsIncomplete && t.expectedRequests(o) >= busyRequests
 }
 
 // expectedRequests returns how many requests of an operation the new code would have had, by those of the old code.
-func (t *serviceTests) expectedRequests(o *measure.Operation) float64 {
+func (t *serviceTests) expectedRequests(o *aggregate.Operation) float64 {
 	ended, share := o.Old.Sum(outcome.Ended), t.Fleet.Channel.Share
 	if !outcome.FollowsShare(o.Kind, o.Operation) || t.References.IsNewCodeAlone() {
 		return float64(ended.All())
@@ -97,7 +97,7 @@ func (t *serviceTests) expectedRequests(o *measure.Operation) float64 {
 
 // findUnused returns a signal if the new code has lost a busy consumer group or route. Other operations may be
 // silent because their callers, such as jobs, still run on the old code.
-func (t *serviceTests) findUnused(o *measure.Operation) []Signal {
+func (t *serviceTests) findUnused(o *aggregate.Operation) []Signal {
 	isLost := false
 	switch unrouted := t.UnnamedCalls(); {
 	case o.Operation == "":

@@ -4,7 +4,7 @@ import (
 	"math"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/control/gate/internal/measure"
+	"github.com/bluegreen-go/bluegreen/control/gate/internal/aggregate"
 	"github.com/bluegreen-go/bluegreen/control/internal/stats"
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/internal/outcome"
@@ -24,7 +24,7 @@ const (
 	// MinDurations is the number of durations that a comparison of latency needs.
 	MinDurations = 20
 	// warmUpSlots is the time after the new code's first request in which only extreme slowness is proof.
-	warmUpSlots = 2 * measure.SlotsPerMinute
+	warmUpSlots = 2 * aggregate.SlotsPerMinute
 )
 
 // The new code is extremely slow if most of its requests take extremeFactor times as long as the tolerance allows at
@@ -67,13 +67,13 @@ func (t *serviceTests) latencySeries(s Series) (all []*Series) {
 func roundUpToBin(d time.Duration) time.Duration { return outcome.BinUpperBound(outcome.Bin(d - 1)) }
 
 // relativeLoad returns the requests of a new process as a multiple of those of an old one.
-func (s *Series) relativeLoad(p *measure.Period) float64 {
+func (s *Series) relativeLoad(p *aggregate.Period) float64 {
 	return s.oldPerNewProcess * float64(max(1, p.New.Ended)) / float64(max(1, p.Old.Ended))
 }
 
 // allowForLoad adjusts a sample of durations to what makes equal code slow. usualRate is the part of
 // slow requests that the old code has had in all periods.
-func (s *Series) allowForLoad(sample *stats.Sample, p *measure.Period, usualRate float64) {
+func (s *Series) allowForLoad(sample *stats.Sample, p *aggregate.Period, usualRate float64) {
 	// While the old code is slower than usual too, the limit grows with it.
 	if present := p.Old.Latencies.Percentile(s.percentile); present > s.usual {
 		limit := max(present+s.limit-s.usual, time.Duration(plan.DefaultLatencyRatio*float64(present)))
@@ -93,7 +93,7 @@ func (s *Series) allowForLoad(sample *stats.Sample, p *measure.Period, usualRate
 // loadAllowance returns the value for [stats.Sample.LoadAllowance]. With a tenth of the requests, a process has up to ten
 // times the odds of missing its cache, and the cache lags behind a growing share. With ten times the requests, it has
 // longer queues.
-func (s *Series) loadAllowance(p *measure.Period) float64 {
+func (s *Series) loadAllowance(p *aggregate.Period) float64 {
 	load := s.relativeLoad(p)
 	return 2 * (max(load, 1/load) - 1)
 }

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/bluegreen-go/bluegreen/control/gate/internal/measure"
+	"github.com/bluegreen-go/bluegreen/control/gate/internal/aggregate"
 	"github.com/bluegreen-go/bluegreen/control/internal/ramp"
 	"github.com/bluegreen-go/bluegreen/internal/outcome"
 )
@@ -79,7 +79,7 @@ func (all Subjects) mostRequests() (most float64) {
 }
 
 // firstSlotOfNewCode returns the slot of the first request that the new code has served in any service.
-func firstSlotOfNewCode(f *measure.Fleet) outcome.Slot {
+func firstSlotOfNewCode(f *aggregate.Fleet) outcome.Slot {
 	first := outcome.SlotOf(f.ReportedUntil)
 	for _, s := range f.Services {
 		first = min(first, f.FirstSlotOf(s))
@@ -88,7 +88,7 @@ func firstSlotOfNewCode(f *measure.Fleet) outcome.Slot {
 }
 
 // rateOf returns the requests a second of both colours since the new code has begun to serve.
-func (in *Input) rateOf(periods []measure.Period) float64 {
+func (in *Input) rateOf(periods []aggregate.Period) float64 {
 	requests, end := 0.0, max(in.firstSlot+1, outcome.SlotOf(in.Fleet.ReportedUntil))
 	for i := range periods {
 		p := &periods[i]

@@ -3,7 +3,7 @@ package compare
 import (
 	"slices"
 
-	"github.com/bluegreen-go/bluegreen/control/gate/internal/measure"
+	"github.com/bluegreen-go/bluegreen/control/gate/internal/aggregate"
 	"github.com/bluegreen-go/bluegreen/control/internal/ramp"
 	"github.com/bluegreen-go/bluegreen/control/internal/stats"
 	"github.com/bluegreen-go/bluegreen/internal/outcome"
@@ -59,7 +59,7 @@ func (t *serviceTests) testQuietWork(others []Signal) (found []Signal, isAwaited
 		w := t.sumQuietWork(kind)
 		waits, asks := w.judge(t.Pace.MayWait)
 		if asks {
-			f := figuresOf(measure.Key{Service: t.Name, Kind: kind}, w.is, w.was)
+			f := figuresOf(aggregate.Key{Service: t.Name, Kind: kind}, w.is, w.was)
 			return []Signal{newObservation(f, "", t.Name+" "+subjectFailures)}, false
 		}
 		isAwaited = isAwaited || waits

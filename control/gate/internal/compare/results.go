@@ -3,7 +3,7 @@ package compare
 import (
 	"slices"
 
-	"github.com/bluegreen-go/bluegreen/control/gate/internal/measure"
+	"github.com/bluegreen-go/bluegreen/control/gate/internal/aggregate"
 	"github.com/bluegreen-go/bluegreen/control/gate/internal/reference"
 	"github.com/bluegreen-go/bluegreen/control/internal/stats"
 	"github.com/bluegreen-go/bluegreen/internal/outcome"
@@ -11,8 +11,8 @@ import (
 
 // TotalsSource contains the totals behind a signal.
 type TotalsSource struct {
-	Operation *measure.Operation
-	Count     measure.Counter
+	Operation *aggregate.Operation
+	Count     aggregate.Counter
 	// The parts of bad requests that the new code may have, and their ratio to those of the old code.
 	ToleratedInStep, ToleratedInAll, ToleratedRatio float64
 	HasUsers                                        bool // processes report the users with such requests
@@ -20,14 +20,14 @@ type TotalsSource struct {
 
 // operationTests lists what is tested in the totals of one operation.
 type operationTests struct {
-	*measure.Operation
+	*aggregate.Operation
 	results []resultTest
 }
 
 // resultTest is the test of one kind of bad request.
 type resultTest struct {
 	measure, result string // see [Signal]
-	count           measure.Counter
+	count           aggregate.Counter
 	minExcess       float64 // see [stats.TallyTest]
 	harm            Harm    // of a plain difference
 }
@@ -36,7 +36,7 @@ type resultTest struct {
 func (t *serviceTests) planTotals() (tests int) {
 	operations := t.Operations
 	if t.HasSeveralCalls {
-		operations = append([]*measure.Operation{t.AllCalls}, operations...)
+		operations = append([]*aggregate.Operation{t.AllCalls}, operations...)
 	}
 	for _, o := range operations {
 		if t.References.OfTotals(o) == reference.None {
@@ -65,7 +65,7 @@ func (t *serviceTests) testTotals(threshold float64) (found []Signal) {
 }
 
 // newWorkTests returns the tests for an operation that the old code has not done.
-func (t *serviceTests) newWorkTests(o *measure.Operation) []resultTest {
+func (t *serviceTests) newWorkTests(o *aggregate.Operation) []resultTest {
 	harm := Change
 	switch {
 	case t.IsIncomplete,
@@ -76,11 +76,11 @@ func (t *serviceTests) newWorkTests(o *measure.Operation) []resultTest {
 	case t.Old.Lacks(o.Key) || !t.IsOnBothColors:
 		harm = Breakage
 	}
-	return []resultTest{{NewWork, "", measure.CountFailures, 0, harm}}
+	return []resultTest{{NewWork, "", aggregate.CountFailures, 0, harm}}
 }
 
 // markTests returns a test for each result that the new code has had.
-func (t *serviceTests) markTests(o *measure.Operation) (all []resultTest) {
+func (t *serviceTests) markTests(o *aggregate.Operation) (all []resultTest) {
 	rejections, answers := 0.0, 2*plainRate
 	if o.IsSum {
 		rejections, answers = plainRate, mostRate
@@ -88,24 +88,24 @@ func (t *serviceTests) markTests(o *measure.Operation) (all []resultTest) {
 	for _, m := range o.New.Marks {
 		switch {
 		case m.Kind == outcome.Rejected:
-			all = append(all, resultTest{Answer, m.Name, measure.CountAmong(m.Mark, outcome.Answered, outcome.Rejected), rejections, Breakage})
+			all = append(all, resultTest{Answer, m.Name, aggregate.CountAmong(m.Mark, outcome.Answered, outcome.Rejected), rejections, Breakage})
 		case m.Kind == outcome.Answered:
-			all = append(all, resultTest{Answer, m.Name, measure.CountAmong(m.Mark, outcome.Answered, outcome.Rejected), answers, Change})
+			all = append(all, resultTest{Answer, m.Name, aggregate.CountAmong(m.Mark, outcome.Answered, outcome.Rejected), answers, Change})
 		case m.Kind == outcome.Throttled:
-			all = append(all, resultTest{Answer, m.Name, measure.CountAmong(m.Mark, outcome.Ended), mostRate, Change})
+			all = append(all, resultTest{Answer, m.Name, aggregate.CountAmong(m.Mark, outcome.Ended), mostRate, Change})
 		case m.Kind == outcome.Missed:
 			all = append(all, resultTest{Outcome, m.Name, func(o *outcome.Operation) stats.Tally {
 				return stats.NewTally(o.Of(m.Mark), o.Of(outcome.Mark{Kind: outcome.Reported, Name: m.Name}))
 			}, rejections, Breakage})
 		case o.IsSum:
 		case m.Kind == outcome.Failed && t.IsInChannel:
-			all = append(all, resultTest{"", "", measure.CountFailures, plainRate, Breakage})
+			all = append(all, resultTest{"", "", aggregate.CountFailures, plainRate, Breakage})
 		case m.Kind == outcome.FailedAs && t.comparesCauses(o):
-			all = append(all, resultTest{Answer, m.Name, measure.CountAmong(m.Mark, outcome.Ended), 0, Breakage})
+			all = append(all, resultTest{Answer, m.Name, aggregate.CountAmong(m.Mark, outcome.Ended), 0, Breakage})
 		case m.Kind == outcome.FailedWith && t.comparesCauses(o) && o.New.Of(outcome.Mark{Kind: outcome.FailedAs, Name: m.Name}).All() > 0:
 			// The code is also a cause, and has the test above.
-		case m.Kind == outcome.FailedWith && measure.CountFailures(&o.Old).Step().Rate() >= plainRate: // errors are usual results here
-			all = append(all, resultTest{Answer, m.Name, measure.CountAmong(m.Mark, outcome.Ended), plainRate, Change})
+		case m.Kind == outcome.FailedWith && aggregate.CountFailures(&o.Old).Step().Rate() >= plainRate: // errors are usual results here
+			all = append(all, resultTest{Answer, m.Name, aggregate.CountAmong(m.Mark, outcome.Ended), plainRate, Change})
 		}
 	}
 	return all
@@ -115,19 +115,19 @@ func (t *serviceTests) markTests(o *measure.Operation) (all []resultTest) {
 const usualFailureRate = 0.01
 
 // comparesCauses reports whether each cause of an operation's failures gets a test of its own.
-func (t *serviceTests) comparesCauses(o *measure.Operation) bool {
-	return t.IsInChannel && !t.LacksOuter && measure.CountFailures(&o.Old).Step().Rate() >= usualFailureRate
+func (t *serviceTests) comparesCauses(o *aggregate.Operation) bool {
+	return t.IsInChannel && !t.LacksOuter && aggregate.CountFailures(&o.Old).Step().Rate() >= usualFailureRate
 }
 
 var measureByVanishedMark = map[outcome.MarkKind]string{outcome.Called: Calls, outcome.Sent: Sends, outcome.Reported: Reports}
 
 // vanishedMarkTests returns a test for each thing that the new code does a tenth as often as the old, or less.
-func (t *serviceTests) vanishedMarkTests(o *measure.Operation) (all []resultTest) {
+func (t *serviceTests) vanishedMarkTests(o *aggregate.Operation) (all []resultTest) {
 	if t.IsIncomplete || o.IsSum {
 		return nil
 	}
 	for _, m := range o.Old.Marks {
-		switch name, with := measureByVanishedMark[m.Kind], measure.CountAmong(m.Mark, outcome.Answered); {
+		switch name, with := measureByVanishedMark[m.Kind], aggregate.CountAmong(m.Mark, outcome.Answered); {
 		case name == "":
 		case name == Calls && t.isRemovedService(m.Name):
 		case 10*with(&o.New).All().Rate() <= with(&o.Old).All().Rate():
@@ -144,7 +144,7 @@ func (in *Input) isRemovedService(name string) bool {
 }
 
 // testResult returns the signal of one kind of bad request, if it has one.
-func (t *serviceTests) testResult(o *measure.Operation, r resultTest, test stats.TallyTest) []Signal {
+func (t *serviceTests) testResult(o *aggregate.Operation, r resultTest, test stats.TallyTest) []Signal {
 	test.MinExcess, test.IsBlocked = r.minExcess, o.New.Sum(outcome.RetryFailed).Recent > 0
 	is, old := r.count(&o.New), r.count(&o.Old)
 	was, shown := reference.OldCode{All: old.All(), Recent: old.Step()}, old.Step()

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/control/gate/internal/measure"
+	"github.com/bluegreen-go/bluegreen/control/gate/internal/aggregate"
 	"github.com/bluegreen-go/bluegreen/control/gate/internal/reference"
 	"github.com/bluegreen-go/bluegreen/control/internal/stats"
 	"github.com/bluegreen-go/bluegreen/internal/outcome"
@@ -13,9 +13,9 @@ import (
 
 // Series is the sequential test of one measure of one subject.
 type Series struct {
-	measure.Key
-	Parts   []measure.Key // what the periods add up
-	IsWhole bool          // it has all operations of its kind
+	aggregate.Key
+	Parts   []aggregate.Key // what the periods add up
+	IsWhole bool            // it has all operations of its kind
 	Harm    Harm
 
 	// A request is bad if it has failed. If limit is above 0, it is bad if it is slow instead: the new
@@ -24,7 +24,7 @@ type Series struct {
 	percentile   int64       // of the old code's durations, at usual
 	shift        shiftLimits // only for a [Shift]
 
-	periods          []measure.Period
+	periods          []aggregate.Period
 	references       []reference.Kind // of the periods
 	followsShare     bool
 	oldPerNewProcess float64
@@ -42,13 +42,13 @@ type Series struct {
 // get the same mix of calls, so calls are compared as a whole and by method. Consumer groups and jobs move between the
 // colours one by one, so they are compared by name only.
 func (t *serviceTests) planSeries() (tests int) {
-	add := func(k measure.Key, isWhole bool, parts ...measure.Key) {
+	add := func(k aggregate.Key, isWhole bool, parts ...aggregate.Key) {
 		s := t.newSeries(k, parts, t.Fleet.SumByPeriod(parts...))
 		s.IsWhole = isWhole
 		t.series = append(append(t.series, s), t.latencySeries(*s)...)
 	}
 	for _, kind := range []outcome.Kind{outcome.Call, outcome.Entry, outcome.Attempt, outcome.Message, outcome.Job} {
-		whole, parts := measure.Key{Service: t.Name, Kind: kind}, t.KeysOf(kind)
+		whole, parts := aggregate.Key{Service: t.Name, Kind: kind}, t.KeysOf(kind)
 		hasSum := len(parts) > 1 && !whole.IsBackground()
 		if hasSum {
 			add(whole, true, parts...)
@@ -75,7 +75,7 @@ func (t *serviceTests) planSeries() (tests int) {
 }
 
 // newSeries returns a series of failures.
-func (t *serviceTests) newSeries(k measure.Key, parts []measure.Key, periods []measure.Period) *Series {
+func (t *serviceTests) newSeries(k aggregate.Key, parts []aggregate.Key, periods []aggregate.Period) *Series {
 	return &Series{
 		Key: k, Parts: parts, Harm: Breakage, periods: periods, warmSlot: t.warmSlot, oldPerNewProcess: t.Fleet.OldPerNewProcess(k),
 		references: t.References.OfPeriods(k, periods), followsShare: t.References.FollowsShare(k),
@@ -84,7 +84,7 @@ func (t *serviceTests) newSeries(k measure.Key, parts []measure.Key, periods []m
 }
 
 // requireAllReports prepares a test that needs the load of each colour, which a sample of the reports does not show.
-func (s *Series) requireAllReports(f *measure.Fleet) {
+func (s *Series) requireAllReports(f *aggregate.Fleet) {
 	s.test.FirstIncompleteSlot = f.FirstIncompleteSlot
 	if !f.HasBriefReports {
 		return
@@ -125,7 +125,7 @@ func (s *Series) collectSamples() {
 }
 
 // allowForConditions adjusts a sample of both colours to what makes equal code look worse.
-func (s *Series) allowForConditions(sample *stats.Sample, p *measure.Period, usualRate float64) {
+func (s *Series) allowForConditions(sample *stats.Sample, p *aggregate.Period, usualRate float64) {
 	if s.IsLatency() {
 		s.allowForLoad(sample, p, usualRate)
 	}

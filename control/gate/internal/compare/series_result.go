@@ -3,13 +3,13 @@ package compare
 import (
 	"cmp"
 
-	"github.com/bluegreen-go/bluegreen/control/gate/internal/measure"
+	"github.com/bluegreen-go/bluegreen/control/gate/internal/aggregate"
 	"github.com/bluegreen-go/bluegreen/control/internal/stats"
 	"github.com/bluegreen-go/bluegreen/internal/outcome"
 )
 
 // suspicionSlots is how long a suspicion lasts after its last bad interval.
-const suspicionSlots = measure.SlotsPerMinute * 5 / 4
+const suspicionSlots = aggregate.SlotsPerMinute * 5 / 4
 
 // testSeries returns a signal for each series with noticeable evidence.
 func (t *serviceTests) testSeries(threshold float64) (found []Signal) {
@@ -73,7 +73,7 @@ func (s *Series) isSuspect(now outcome.Slot) bool {
 	if is, _ := s.CountsAfter(0); is.Rate() > clearlyMore*s.test.Ratio*s.oldCode(0).All.Rate() {
 		return true
 	}
-	isOld := func(sample stats.Sample) bool { return sample.To+measure.SlotsPerMinute/2 < now }
+	isOld := func(sample stats.Sample) bool { return sample.To+aggregate.SlotsPerMinute/2 < now }
 	return s.evaluateWithout(isOld).PeakStrength >= stats.Suspicious
 }
 

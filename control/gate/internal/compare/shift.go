@@ -3,7 +3,7 @@ package compare
 import (
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/control/gate/internal/measure"
+	"github.com/bluegreen-go/bluegreen/control/gate/internal/aggregate"
 	"github.com/bluegreen-go/bluegreen/control/internal/stats"
 	"github.com/bluegreen-go/bluegreen/internal/outcome"
 )
@@ -41,7 +41,7 @@ func newShiftSeries(byPercentile []*Series, old outcome.Histogram) *Series {
 }
 
 // hasLittleLoad reports whether the allowance for cold caches hides even code that is several times slower.
-func (s *Series) hasLittleLoad(p *measure.Period) bool { return s.relativeLoad(p)*maxLoadRatio < 1 }
+func (s *Series) hasLittleLoad(p *aggregate.Period) bool { return s.relativeLoad(p)*maxLoadRatio < 1 }
 
 // requireWholeShift discards the evidence unless the middle and both ends of the durations have moved. A shift that the
 // small load cannot explain becomes [Slowness].
@@ -77,7 +77,7 @@ func (s *Series) exceedsCacheMisses() bool {
 }
 
 // sumAfter adds up the periods that end after a slot.
-func (s *Series) sumAfter(slot outcome.Slot) (sum measure.Period) {
+func (s *Series) sumAfter(slot outcome.Slot) (sum aggregate.Period) {
 	for i := range s.periods {
 		if p := &s.periods[i]; p.To > slot {
 			sum.New.Add(p.New)

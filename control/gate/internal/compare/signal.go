@@ -4,7 +4,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/control/gate/internal/measure"
+	"github.com/bluegreen-go/bluegreen/control/gate/internal/aggregate"
 	"github.com/bluegreen-go/bluegreen/control/internal/stats"
 	"github.com/bluegreen-go/bluegreen/internal/outcome"
 )
@@ -82,7 +82,7 @@ type Figures struct {
 	Limit                    time.Duration // above 0: a request is bad if it takes this long
 }
 
-func figuresOf(k measure.Key, is, was stats.Counts) Figures {
+func figuresOf(k aggregate.Key, is, was stats.Counts) Figures {
 	return Figures{Service: k.Service, Operation: k.Operation, Unit: UnitByKind[k.Kind], New: is, Old: was}
 }
 

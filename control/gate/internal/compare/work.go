@@ -3,7 +3,7 @@ package compare
 import (
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/control/gate/internal/measure"
+	"github.com/bluegreen-go/bluegreen/control/gate/internal/aggregate"
 	"github.com/bluegreen-go/bluegreen/control/gate/internal/reference"
 	"github.com/bluegreen-go/bluegreen/control/internal/stats"
 	"github.com/bluegreen-go/bluegreen/internal/outcome"
@@ -15,7 +15,7 @@ func countLate(o *outcome.Operation) stats.Tally {
 }
 
 // testUnfinished returns a signal if work of the new code begins and does not end, while the old code's does.
-func (t *serviceTests) testUnfinished(o *measure.Operation, test stats.TallyTest) []Signal {
+func (t *serviceTests) testUnfinished(o *aggregate.Operation, test stats.TallyTest) []Signal {
 	isLeftToSum := t.HasSeveralCalls && o == t.UnnamedCalls()
 	if o.New.Late == 0 || isLeftToSum {
 		return nil
@@ -51,7 +51,7 @@ func (t *serviceTests) testUnfinished(o *measure.Operation, test stats.TallyTest
 }
 
 // isNewGroup reports whether only the new code has the consumer group of an operation.
-func (t *serviceTests) isNewGroup(o *measure.Operation) bool {
+func (t *serviceTests) isNewGroup(o *aggregate.Operation) bool {
 	if o.Kind != outcome.Message || t.IsIncomplete {
 		return false
 	}
@@ -60,7 +60,7 @@ func (t *serviceTests) isNewGroup(o *measure.Operation) bool {
 
 // DurationSource contains the totals behind a signal of the measure [Duration].
 type DurationSource struct {
-	Operation *measure.Operation
+	Operation *aggregate.Operation
 	limit     time.Duration
 }
 
@@ -83,7 +83,7 @@ func recentPart(t outcome.Tally) int64  { return t.Recent }
 
 // testDurations returns a signal if one of several operations is far slower at a comparable load. The
 // intervals have durations only for the busiest operations.
-func (t *serviceTests) testDurations(o *measure.Operation) []Signal {
+func (t *serviceTests) testDurations(o *aggregate.Operation) []Signal {
 	is, was := typicalDuration(&o.New, MinDurations/2, outcome.Tally.Step), typicalDuration(&o.Old, MinDurations/2, outcome.Tally.Step)
 	switch {
 	case o.IsSum,
@@ -101,7 +101,7 @@ func (t *serviceTests) testDurations(o *measure.Operation) []Signal {
 	}
 	s := newSignal(figuresOf(o.Key, stats.Counts{Total: int64(is)}, stats.Counts{Total: int64(was)}), Slowness, Duration, "")
 	s.Durations = &DurationSource{o, limit}
-	isWarm := outcome.SlotOf(t.Fleet.ReportedUntil) >= t.warmSlot+measure.SlotsPerMinute/2
+	isWarm := outcome.SlotOf(t.Fleet.ReportedUntil) >= t.warmSlot+aggregate.SlotsPerMinute/2
 	if isWarm && typicalDuration(&o.New, MinDurations, settledPart) >= limit {
 		s.Level = Proven
 	}

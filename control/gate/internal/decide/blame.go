@@ -4,13 +4,13 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/bluegreen-go/bluegreen/control/gate/internal/aggregate"
 	"github.com/bluegreen-go/bluegreen/control/gate/internal/compare"
-	"github.com/bluegreen-go/bluegreen/control/gate/internal/measure"
 )
 
 // blame follows a fault along the calls between services.
 type blame struct {
-	*measure.Fleet
+	*aggregate.Fleet
 	state State // of the verdict
 }
 

@@ -3,9 +3,9 @@
 package decide
 
 import (
+	"github.com/bluegreen-go/bluegreen/control/gate/internal/aggregate"
 	"github.com/bluegreen-go/bluegreen/control/gate/internal/compare"
 	"github.com/bluegreen-go/bluegreen/control/gate/internal/explain"
-	"github.com/bluegreen-go/bluegreen/control/gate/internal/measure"
 	"github.com/bluegreen-go/bluegreen/control/internal/retest"
 )
 
@@ -30,7 +30,7 @@ type Decision struct {
 }
 
 // Decide returns the decision on all signals. hasRunner says whether the old code can get a share again.
-func Decide(fleet *measure.Fleet, signals []explain.Explained, hasRunner bool) Decision {
+func Decide(fleet *aggregate.Fleet, signals []explain.Explained, hasRunner bool) Decision {
 	d := Decision{State: Undecided}
 	var all, candidates, brakes []Finding
 	for _, s := range signals {

@@ -4,9 +4,9 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/bluegreen-go/bluegreen/control/gate/internal/aggregate"
 	"github.com/bluegreen-go/bluegreen/control/gate/internal/compare"
 	"github.com/bluegreen-go/bluegreen/control/gate/internal/explain"
-	"github.com/bluegreen-go/bluegreen/control/gate/internal/measure"
 	"github.com/bluegreen-go/bluegreen/control/internal/retest"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -64,7 +64,7 @@ func TestRetestForFailuresComesBeforeThatForSlowness(t *testing.T) {
 	slow := newSignal(compare.Likely, compare.Slowness, explain.Code, explain.Undeclared, retestablePast)
 	failing := newSignal(compare.Plain, compare.Breakage, explain.Code, explain.Undeclared, retestablePast)
 	for want, signals := range map[int][]explain.Explained{retest.ForSlowness: {slow}, retest.ForFailures: {slow, failing, slow}} {
-		if got := Decide(&measure.Fleet{Channel: &sdk.Channel{}}, signals, true).RetestPercent; got != want {
+		if got := Decide(&aggregate.Fleet{Channel: &sdk.Channel{}}, signals, true).RetestPercent; got != want {
 			t.Errorf("got %d %%, want %d %%", got, want)
 		}
 	}
@@ -74,7 +74,7 @@ func TestGatewayWithUnknownCallsIsNotTheCause(t *testing.T) {
 	gateway := newSignal(compare.Proven, compare.Breakage, explain.Code, explain.Undeclared, present)
 	order := newSignal(compare.Suspect, compare.Breakage, explain.Code, explain.Undeclared, present)
 	gateway.Service, gateway.Strength, order.Service, order.Strength = "gateway", 8.6, "order", 8.3
-	found := Decide(&measure.Fleet{Channel: &sdk.Channel{Services: []string{"order"}}}, []explain.Explained{gateway, order}, true).Findings
+	found := Decide(&aggregate.Fleet{Channel: &sdk.Channel{Services: []string{"order"}}}, []explain.Explained{gateway, order}, true).Findings
 	if len(found) != 2 || found[0].Service != "order" || !found[1].IsPassedOn {
 		t.Errorf("got %+v, want order as the cause, and the gateway as its caller", found)
 	}

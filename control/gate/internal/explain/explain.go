@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/bluegreen-go/bluegreen/control/gate/internal/aggregate"
 	"github.com/bluegreen-go/bluegreen/control/gate/internal/compare"
-	"github.com/bluegreen-go/bluegreen/control/gate/internal/measure"
 )
 
 // Cause says how far hosts or users explain a signal. The values are bits, so that a rule can name several.
@@ -53,7 +53,7 @@ type Explained struct {
 
 // Explainer explains the signals of one verdict.
 type Explainer struct {
-	Fleet  *measure.Fleet
+	Fleet  *aggregate.Fleet
 	Series map[string][]*compare.Series
 	// The names of the differences that the plan expects, and of those that an operator has accepted.
 	Expected, Accepted []string

@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/bluegreen-go/bluegreen/control/gate/internal/measure"
+	"github.com/bluegreen-go/bluegreen/control/gate/internal/aggregate"
 	"github.com/bluegreen-go/bluegreen/control/internal/stats"
 )
 
@@ -47,7 +47,7 @@ func isFirstOfManyHosts(newHosts, oldHosts int) bool { return newHosts == 1 && o
 
 // orWorstUsers returns hosts that are certain. Otherwise it prefers the few users who have most of the failed or
 // rejected requests, if there are such users.
-func (o outliers) orWorstUsers(s *measure.Service, isFailure bool, is stats.Counts, tolerated float64) outliers {
+func (o outliers) orWorstUsers(s *aggregate.Service, isFailure bool, is stats.Counts, tolerated float64) outliers {
 	if o.isCertain {
 		return o
 	}

@@ -4,8 +4,8 @@ import (
 	"math"
 	"slices"
 
+	"github.com/bluegreen-go/bluegreen/control/gate/internal/aggregate"
 	"github.com/bluegreen-go/bluegreen/control/gate/internal/compare"
-	"github.com/bluegreen-go/bluegreen/control/gate/internal/measure"
 	"github.com/bluegreen-go/bluegreen/control/internal/stats"
 	"github.com/bluegreen-go/bluegreen/internal/outcome"
 )
@@ -45,13 +45,13 @@ func (x *Explainer) inTotals(t *compare.TotalsSource, isFailure bool) outliers {
 // sickHosts describes the hosts that stand out among all calls of a service.
 type sickHosts struct {
 	outliers
-	calls     *measure.Operation
+	calls     *aggregate.Operation
 	rate      float64 // the part of the service's calls that are bad on these hosts
 	tolerated float64 // the part that may be bad on the others
 }
 
 // findSickHosts looks in the present step, and then in all steps: a host may not have reported the step yet.
-func findSickHosts(calls *measure.Operation, t *compare.TotalsSource) sickHosts {
+func findSickHosts(calls *aggregate.Operation, t *compare.TotalsSource) sickHosts {
 	usual := t.ToleratedRatio*t.Count(&calls.Old).All().Rate() + stats.TallyMargin
 	sick := sickHosts{calls: calls, tolerated: max(t.ToleratedInStep, usual)}
 	for _, period := range []func(stats.Tally) stats.Counts{stats.Tally.Step, stats.Tally.All} {
@@ -79,13 +79,13 @@ func (s sickHosts) haveBadRequests(byHost map[string]stats.Counts) bool {
 }
 
 // reachEnough reports whether enough requests of a caller's operation meet the hosts to explain its bad ones.
-func (s sickHosts) reachEnough(is stats.Tally, caller *measure.Operation) bool {
+func (s sickHosts) reachEnough(is stats.Tally, caller *aggregate.Operation) bool {
 	made := float64(s.calls.New.Sum(outcome.Ended).All()) / float64(max(1, is.All().Total, caller.New.Sum(outcome.Ended).All()))
 	rate := s.tolerated + 1 - math.Pow(1-s.rate, max(usualFanOut, made))
 	return is.Step().EvidenceAbove(rate) < stats.Certain
 }
 
-func countByHost(o *measure.Operation, count measure.Counter, period func(stats.Tally) stats.Counts) map[string]stats.Counts {
+func countByHost(o *aggregate.Operation, count aggregate.Counter, period func(stats.Tally) stats.Counts) map[string]stats.Counts {
 	byHost := map[string]stats.Counts{}
 	for _, h := range o.NewByHost {
 		if n := period(count(h.Operation)); n.Total > 0 {

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/control/gate/internal/measure"
+	"github.com/bluegreen-go/bluegreen/control/gate/internal/aggregate"
 	"github.com/bluegreen-go/bluegreen/control/internal/stats"
 	"github.com/bluegreen-go/bluegreen/internal/outcome"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -35,14 +35,14 @@ var Limit = stats.Counts{Bad: 1000, Total: 10_000}
 
 // Chooser chooses the references of one verdict.
 type Chooser struct {
-	fleet  *measure.Fleet
+	fleet  *aggregate.Fleet
 	shares Timeline
 
 	ignoredFrom, ignoredUntil time.Time
 }
 
 // NewChooser returns a chooser that knows the recorded shares, which may be nil, and the present one.
-func NewChooser(f *measure.Fleet, recorded Timeline) Chooser {
+func NewChooser(f *aggregate.Fleet, recorded Timeline) Chooser {
 	return Chooser{fleet: f, shares: recorded.With(f.Channel)}
 }
 
@@ -57,7 +57,7 @@ func (c Chooser) Without(from, until time.Time) Chooser {
 func (c Chooser) IsNewCodeAlone() bool { return c.fleet.Channel.Share.Of(c.fleet.New.Other()) == 0 }
 
 // FollowsShare reports whether a share gives the old code such work again under the present rules.
-func (c Chooser) FollowsShare(k measure.Key) bool {
+func (c Chooser) FollowsShare(k aggregate.Key) bool {
 	if outcome.FollowsShare(k.Kind, k.Operation) {
 		return true
 	}
@@ -69,7 +69,7 @@ func (c Chooser) FollowsShare(k measure.Key) bool {
 }
 
 // OfPeriods returns the reference of each period of a subject.
-func (c Chooser) OfPeriods(k measure.Key, periods []measure.Period) []Kind {
+func (c Chooser) OfPeriods(k aggregate.Key, periods []aggregate.Period) []Kind {
 	share, followsShare := c.fleet.Channel.Share, c.FollowsShare(k)
 	usesPast := min(share.Blue, share.Green) == 0 && c.dependsOnChannel(k.Service)
 	kinds := make([]Kind, len(periods))
@@ -83,7 +83,7 @@ func (c Chooser) OfPeriods(k measure.Key, periods []measure.Period) []Kind {
 
 // OfDurations is [Chooser.OfPeriods] for durations. If a retest has reopened the old code, that records none at first.
 // The past then remains the reference until the retest has had time to replace it.
-func (c Chooser) OfDurations(k measure.Key, periods []measure.Period) []Kind {
+func (c Chooser) OfDurations(k aggregate.Key, periods []aggregate.Period) []Kind {
 	kinds := c.OfPeriods(k, periods)
 	reopened, isRetest := c.fleet.OldCodeReopenedAt()
 	if !isRetest || !c.dependsOnChannel(k.Service) {
@@ -100,7 +100,7 @@ func (c Chooser) OfDurations(k measure.Key, periods []measure.Period) []Kind {
 	return kinds
 }
 
-func (c Chooser) ofPeriod(p *measure.Period, followsShare bool) Kind {
+func (c Chooser) ofPeriod(p *aggregate.Period, followsShare bool) Kind {
 	if p.From.Time().Before(c.ignoredUntil) && p.To.Time().After(c.ignoredFrom) {
 		return None
 	}
@@ -117,7 +117,7 @@ func (c Chooser) ofPeriod(p *measure.Period, followsShare bool) Kind {
 }
 
 // OfTotals returns the reference of an operation in the present step.
-func (c Chooser) OfTotals(o *measure.Operation) Kind {
+func (c Chooser) OfTotals(o *aggregate.Operation) Kind {
 	isAlone := c.IsNewCodeAlone()
 	if isAlone && !c.dependsOnChannel(o.Service) {
 		return None
@@ -142,7 +142,7 @@ func (c Chooser) dependsOnChannel(service string) bool {
 type OldCode struct{ All, Recent stats.Counts }
 
 // SumOldCode adds up the old code's requests in periods with the given references. Recent is its last minute.
-func SumOldCode(periods []measure.Period, kinds []Kind, count func(outcome.Counts) stats.Counts) (o OldCode) {
+func SumOldCode(periods []aggregate.Period, kinds []Kind, count func(outcome.Counts) stats.Counts) (o OldCode) {
 	end := outcome.Slot(0)
 	for i := range slices.Backward(periods) {
 		p := &periods[i]
@@ -153,7 +153,7 @@ func SumOldCode(periods []measure.Period, kinds []Kind, count func(outcome.Count
 			}
 		case n.Total > 0:
 			o.All = o.All.Plus(n)
-			if end = max(end, p.To); p.To > end-measure.SlotsPerMinute {
+			if end = max(end, p.To); p.To > end-aggregate.SlotsPerMinute {
 				o.Recent = o.Recent.Plus(n)
 			}
 		}

@@ -21,7 +21,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/run/internal/clock"
 	"github.com/bluegreen-go/bluegreen/control/run/internal/lease"
 	"github.com/bluegreen-go/bluegreen/control/run/internal/record"
-	"github.com/bluegreen-go/bluegreen/control/run/internal/storage"
+	"github.com/bluegreen-go/bluegreen/control/run/internal/recordstore"
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/control/timeline"
 	"github.com/bluegreen-go/bluegreen/internal/input/value"
@@ -34,7 +34,7 @@ const notifyFlushTimeout = 10 * time.Second
 
 // Notifier sends the events of one release to the receivers in its plan. It is not safe for concurrent use.
 type Notifier struct {
-	client               storage.Client
+	client               recordstore.Client
 	panelURL             string // the default of [plan.Notify.Panel]
 	sender               *notify.Sender
 	lastNotifiedRevision int64                       // 0: begin with the last change
@@ -44,7 +44,7 @@ type Notifier struct {
 }
 
 // New returns a notifier. The caller must close it.
-func New(c storage.Client, panelURL string) *Notifier {
+func New(c recordstore.Client, panelURL string) *Notifier {
 	return &Notifier{client: c, panelURL: panelURL}
 }
 

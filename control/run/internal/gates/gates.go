@@ -12,7 +12,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/control/run/internal/clock"
 	"github.com/bluegreen-go/bluegreen/control/run/internal/record"
-	"github.com/bluegreen-go/bluegreen/control/run/internal/storage"
+	"github.com/bluegreen-go/bluegreen/control/run/internal/recordstore"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -58,7 +58,7 @@ func (e *GateError) Error() string {
 
 // Gates evaluates the gates of one run. One goroutine may call [Gates.CheckHealth] while another one waits for gates.
 type Gates struct {
-	client  storage.Client
+	client  recordstore.Client
 	checker Checker
 	turn    chan struct{}   // held during each call of a checker of the user; nil without one
 	health  *gate.Evaluator // reads only the present argument of [Gates.CheckHealth]
@@ -76,7 +76,7 @@ type Reading struct {
 }
 
 // New returns the gates of a run. custom may be nil. Neither it nor observer is called concurrently.
-func New(c storage.Client, custom Checker, observer func(GateResult)) *Gates {
+func New(c recordstore.Client, custom Checker, observer func(GateResult)) *Gates {
 	g := &Gates{client: c, checker: custom, observer: observer}
 	if custom != nil {
 		g.turn = make(chan struct{}, 1)

@@ -10,7 +10,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/gate"
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/control/run/internal/record"
-	"github.com/bluegreen-go/bluegreen/control/run/internal/storage"
+	"github.com/bluegreen-go/bluegreen/control/run/internal/recordstore"
 	"github.com/bluegreen-go/bluegreen/internal/test/leakcheck"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -54,7 +54,7 @@ func TestPoliciesEndAHold(t *testing.T) {
 			rec.State.At = slices.IndexFunc(p.Steps(), func(s plan.Step) bool { return s.Hold > 0 })
 			rec.Overrides = []record.Overridden{{Gate: "split"}}
 			began := time.Now()
-			failed, err := New(storage.Client{}, &tt.answers, func(GateResult) {}).AwaitHold(t.Context(), rec, func() time.Time { return began.Add(hold) })
+			failed, err := New(recordstore.Client{}, &tt.answers, func(GateResult) {}).AwaitHold(t.Context(), rec, func() time.Time { return began.Add(hold) })
 			if took := time.Since(began); err != nil || (failed != nil) != tt.hasFailed || took != tt.took {
 				t.Errorf("%s: got %v, %v after %v; want a failure: %v, after %v", name, failed, err, took, tt.hasFailed, tt.took)
 			}

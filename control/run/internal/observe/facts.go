@@ -13,14 +13,14 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/control/run/internal/clock"
 	"github.com/bluegreen-go/bluegreen/control/run/internal/record"
-	"github.com/bluegreen-go/bluegreen/control/run/internal/storage"
+	"github.com/bluegreen-go/bluegreen/control/run/internal/recordstore"
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 // Reader reads the facts of a release.
 type Reader struct {
-	storage.Client
+	recordstore.Client
 
 	Outages OutageReporter // nil without a controller that knows them
 }

@@ -19,7 +19,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/run/internal/clock"
 	"github.com/bluegreen-go/bluegreen/control/run/internal/gates"
 	"github.com/bluegreen-go/bluegreen/control/run/internal/record"
-	"github.com/bluegreen-go/bluegreen/control/run/internal/storage"
+	"github.com/bluegreen-go/bluegreen/control/run/internal/recordstore"
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/internal/appconfig"
 )
@@ -33,7 +33,7 @@ const (
 
 // Observer reads the snapshots for one state of a release. Only [Observer.HoldEnd] may be called concurrently.
 type Observer struct {
-	client       storage.Client
+	client       recordstore.Client
 	gates        *gates.Gates
 	record       *record.Record
 	pollInterval time.Duration
@@ -53,7 +53,7 @@ type Observer struct {
 }
 
 // NewObserver returns the observer for the present state of a record.
-func NewObserver(c storage.Client, g *gates.Gates, rec *record.Record, pollInterval time.Duration) *Observer {
+func NewObserver(c recordstore.Client, g *gates.Gates, rec *record.Record, pollInterval time.Duration) *Observer {
 	o := &Observer{client: c, gates: g, record: rec, pollInterval: pollInterval, recordReadAt: time.Now()}
 	for _, health := range rec.ComparingGates() {
 		o.comparing = append(o.comparing, &comparingGate{Gate: health})
@@ -95,7 +95,7 @@ func (o *Observer) Next(ctx context.Context, state monitor.State) *checks.Snapsh
 			}
 			return s
 		case <-time.After(time.Until(o.recordReadAt.Add(o.pollInterval))):
-			text, err := o.client.Store.With(noRetries).Load(ctx, storage.Prefix+o.record.Channel)
+			text, err := o.client.Store.With(noRetries).Load(ctx, recordstore.Prefix+o.record.Channel)
 			o.recordReadAt = time.Now()
 			if err == nil && text != o.record.StoredText() {
 				return &checks.Snapshot{Record: o.record, Moment: o.moment, Now: clock.Now(), IsChanged: true}

@@ -14,7 +14,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/control/run/internal/gates"
 	"github.com/bluegreen-go/bluegreen/control/run/internal/record"
-	"github.com/bluegreen-go/bluegreen/control/run/internal/storage"
+	"github.com/bluegreen-go/bluegreen/control/run/internal/recordstore"
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/internal/test/leakcheck"
 )
@@ -30,7 +30,7 @@ func (c checker) Check(ctx context.Context, _ *plan.Gate, _ gate.Subject) gate.A
 func observeHold(t *testing.T, check checker) (*Observer, *store.Memory) {
 	t.Helper()
 	backend := store.NewMemory()
-	c := storage.Client{Store: store.New(backend)}
+	c := recordstore.Client{Store: store.New(backend)}
 	_, createErr := c.Store.Create(t.Context(), "shop", []string{"order"})
 	p, err := plan.Parse("{apiVersion: bluegreen/v1, channel: shop, release: r, first: blue, deploy: {command: x}, ramp: {steps: [50], hold: auto}, gates: [{name: health, health: {}, bear: 1}]}")
 	if err = errors.Join(err, createErr); err != nil {
@@ -74,7 +74,7 @@ func TestChangedReleaseDoesNotWaitForASlowGate(t *testing.T) {
 			<-ctx.Done()
 			return gate.Answer{}
 		})
-		backend.Put(storage.Prefix+"shop", "changed")
+		backend.Put(recordstore.Prefix+"shop", "changed")
 		began := time.Now()
 		if s := o.Next(t.Context(), monitor.State{}); !s.IsChanged || time.Since(began) > time.Second {
 			t.Errorf("got %+v after %v, want the change after one poll", s, time.Since(began))

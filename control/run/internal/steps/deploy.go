@@ -20,7 +20,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/internal/outbound"
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/control/run/internal/record"
-	"github.com/bluegreen-go/bluegreen/control/run/internal/storage"
+	"github.com/bluegreen-go/bluegreen/control/run/internal/recordstore"
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/internal/network"
 	"github.com/bluegreen-go/bluegreen/internal/shell"
@@ -234,7 +234,7 @@ func restOf(d record.Deployment, done []string) record.Deployment {
 // fencedDeployer returns an error instead of starting a deployment, or its next batch, if the
 // release has changed.
 type fencedDeployer struct {
-	client   storage.Client
+	client   recordstore.Client
 	record   *record.Record
 	delegate Deployer
 }

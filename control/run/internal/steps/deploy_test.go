@@ -13,7 +13,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/control/run/internal/record"
-	"github.com/bluegreen-go/bluegreen/control/run/internal/storage"
+	"github.com/bluegreen-go/bluegreen/control/run/internal/recordstore"
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/internal/test/leakcheck"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -67,7 +67,7 @@ func TestDeployCommandGetsBatchInEnvironment(t *testing.T) {
 
 func TestDeployerIsNotCalledAfterReleaseChanged(t *testing.T) {
 	const text = "apiVersion: bluegreen/v1\nchannel: checkout\nrelease: r1\nfirst: blue\ndeploy: {command: none}\n"
-	client := storage.Client{Store: store.New(store.NewMemory())}
+	client := recordstore.Client{Store: store.New(store.NewMemory())}
 	p, err := plan.Parse(text)
 	if err != nil {
 		t.Fatal(err)

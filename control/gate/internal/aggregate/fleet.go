@@ -1,8 +1,8 @@
-// Package measure is the first stage of the verdict: it adds up the reports of a channel's processes. It judges nothing.
+// Package aggregate is the first stage of the verdict: it adds up the reports of a channel's processes. It judges nothing.
 //
 // A report has two forms of counts. Intervals say when requests ended, but only for the busiest operations; they become
 // a [Period]. Totals exist for each operation and result; they become an [Operation].
-package measure
+package aggregate
 
 import (
 	"cmp"

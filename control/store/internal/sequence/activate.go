@@ -1,6 +1,6 @@
-// Package release runs the steps of a release in order: activate, open, share, promote, close,
+// Package sequence runs the steps of a release in order: activate, open, share, promote, close,
 // abort and finish.
-package release
+package sequence
 
 import (
 	"cmp"

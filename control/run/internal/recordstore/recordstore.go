@@ -1,5 +1,5 @@
-// Package storage reads and writes the record of a release. Each write is a compare-and-swap.
-package storage
+// Package recordstore reads and writes the record of a release. Each write is a compare-and-swap.
+package recordstore
 
 import (
 	"cmp"
