@@ -8,6 +8,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/gate/internal/decide"
 	"github.com/bluegreen-go/bluegreen/control/gate/internal/explain"
 	"github.com/bluegreen-go/bluegreen/control/gate/internal/reference"
+	"github.com/bluegreen-go/bluegreen/control/internal/counts"
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -60,11 +61,13 @@ type Span struct{ From, Until time.Time }
 //
 // Judge knows only the present share, so intervals before the last publish can raise a suspicion but prove nothing.
 // A [Monitor] also knows the earlier shares.
-func Judge(t Trial) *Health {
+func Judge(t Trial) *Health { return t.judge(counts.Read(t.Channel.Name, t.Reports)) }
+
+func (t *Trial) judge(table counts.Table) *Health {
 	if !t.Channel.IsActive() {
 		return nil
 	}
-	fleet := aggregate.Read(t.Channel, t.New, t.Reports, t.Now, t.histories)
+	fleet := aggregate.Read(t.Channel, t.New, table, t.Now, t.histories)
 	if fleet == nil {
 		return nil
 	}

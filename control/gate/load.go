@@ -7,6 +7,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/control/gate/internal/aggregate"
 	"github.com/bluegreen-go/bluegreen/control/gate/internal/compare"
+	"github.com/bluegreen-go/bluegreen/control/internal/counts"
 	"github.com/bluegreen-go/bluegreen/internal/outcome"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -30,7 +31,7 @@ func Loads(ch *sdk.Channel, reports []sdk.Report, now time.Time) map[string]sdk.
 			sums[serviceColor{service, color}] = &loadSum{}
 		}
 	}
-	fleet := aggregate.ReadIntervals(ch, sdk.Neutral, reports, now, nil)
+	fleet := aggregate.ReadIntervals(ch, sdk.Neutral, counts.Read(ch.Name, reports), now, nil)
 	from, to := lastReportedMinute(fleet)
 	for _, service := range ch.Services {
 		for _, k := range fleet.Service(service).Keys {

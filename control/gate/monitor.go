@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/gate/internal/aggregate"
+	"github.com/bluegreen-go/bluegreen/control/internal/counts"
 	"github.com/bluegreen-go/bluegreen/control/internal/fleet"
 	"github.com/bluegreen-go/bluegreen/control/internal/reporting"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -88,7 +89,7 @@ func (m *Monitor) Judge(ctx context.Context, t Trial, unreadable error, load fun
 		t.Crashes = m.countCrashes()
 	}
 	t.shares = m.shares.timeline
-	return Judge(t)
+	return t.judge(counts.ReadShared(ctx, t.Channel.Name, t.Reports))
 }
 
 // unexplainedExits returns the boot IDs of the missing processes that have not announced their end.

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/gate/internal/aggregate"
+	"github.com/bluegreen-go/bluegreen/control/internal/counts"
 	"github.com/bluegreen-go/bluegreen/internal/outcome"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -34,7 +35,7 @@ type flowKey struct {
 
 // ReadTraffic adds up the reports.
 func ReadTraffic(ch *sdk.Channel, reports []sdk.Report, now time.Time) *Traffic {
-	fleet := aggregate.ReadIntervals(ch, sdk.Neutral, reports, now, nil)
+	fleet := aggregate.ReadIntervals(ch, sdk.Neutral, counts.Read(ch.Name, reports), now, nil)
 	from, to := lastReportedMinute(fleet)
 	t := &Traffic{
 		From: from.Time(), Until: to.Time(), stepStart: outcome.SlotOf(ch.Publish.At) + 1,

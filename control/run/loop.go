@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/counts"
 	"github.com/bluegreen-go/bluegreen/control/internal/documents"
 	"github.com/bluegreen-go/bluegreen/control/internal/response"
 	"github.com/bluegreen-go/bluegreen/control/run/internal/account"
@@ -45,7 +46,7 @@ type session struct {
 	record   *record.Record
 	observer *observe.Observer
 	memory   checks.Memory
-	reports  []sdk.Report // the last ones that were read
+	counts   counts.Table // of the last reports that were read
 }
 
 func (r *Runner) newSession(channel string) *session {
@@ -102,7 +103,7 @@ func (r *Runner) Run(ctx context.Context, channel string) (*Record, error) {
 
 // enter makes a record the present state, and reports its changes.
 func (s *session) enter(rec *record.Record) {
-	s.record, s.reports = rec, nil
+	s.record, s.counts = rec, counts.Table{}
 	s.observer = observe.NewObserver(s.Client, s.Gates, rec, s.PollInterval)
 	s.memory = s.memory.For(rec)
 	s.Lease.SetReadRevision(rec.Release(), rec.Revision)
@@ -179,7 +180,7 @@ func (s *session) runTask(ctx context.Context, task steps.Task) steps.Result {
 			return result
 		}
 		if snapshot.Fleet != nil {
-			s.reports = snapshot.Fleet.Reports
+			s.counts = snapshot.Fleet.Counts
 		}
 		decision := checks.Decide(snapshot, &s.memory)
 		s.reportSuspicion(snapshot, decision)
@@ -187,6 +188,7 @@ func (s *session) runTask(ctx context.Context, task steps.Task) steps.Result {
 		if decision.Input != "" || decision.EndsWait {
 			return steps.Result{Input: decision.Input, Why: decision.Why, Event: decision.Event}
 		}
+		s.counts.DropDecoded()
 	}
 }
 
@@ -240,7 +242,7 @@ func (s *session) storeResult(ctx context.Context, result steps.Result) error {
 	rec.RecordResults(s.observer.Verdict().Health)
 	rec.RecordSuspicions(s.suspicions.Found)
 	if in == GateBad || in == record.Ask {
-		rec.RecordCause(s.reports, s.observer.Verdict().Health)
+		rec.RecordCause(s.counts, s.observer.Verdict().Health)
 	}
 	change := s.newChange(result)
 	switch {

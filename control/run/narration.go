@@ -45,7 +45,7 @@ func (s *session) reportSuspicion(snapshot *checks.Snapshot, decision checks.Res
 	if snapshot.Fleet == nil || decision.Input == GateBad || decision.Input == record.Ask {
 		return
 	}
-	for _, e := range s.suspicions.Observe(s.record, s.observer.Verdict().Health, snapshot.Fleet.Reports, snapshot.Now) {
+	for _, e := range s.suspicions.Observe(s.record, s.observer.Verdict().Health, snapshot.Fleet.Counts, snapshot.Now) {
 		if s.runner.eventObserver != nil {
 			s.runner.eventObserver(e)
 		}

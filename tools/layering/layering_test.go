@@ -143,7 +143,7 @@ var importRules = []importRule{
 	},
 	{
 		name: "the response does no I/O", packages: controlInternals("monitor", "measure", "baseline"),
-		allowedDeps:      append(controlInternals("measure", "baseline", "response", "finding", "message", "ramp", "reporting", "retest", "stats", "fleet"), "/sdk", "/control/plan", "/control/batch"),
+		allowedDeps:      append(controlInternals("measure", "baseline", "counts", "response", "finding", "message", "ramp", "reporting", "retest", "stats", "fleet"), "/sdk", "/control/plan", "/control/batch"),
 		reason:           "the runner, the preview and the simulations of the verdict share it",
 		violatingExample: pkg{path: "/control/internal/monitor", deps: []string{"/control/store"}},
 	},
@@ -166,7 +166,12 @@ var importRules = []importRule{
 		violatingExample: pkg{path: "/control/internal/reporting", deps: []string{"/control/store"}},
 	},
 	{
-		name: "the cause knows sdk and messages only", packages: controlInternals("cause"), allowedDeps: []string{"/sdk", "/control/internal/message"},
+		name: "the counts know sdk only", packages: controlInternals("counts"), allowedDeps: []string{"/sdk"},
+		reason:           "the verdict, the baseline and the search for a cause all read them",
+		violatingExample: pkg{path: "/control/internal/counts", deps: []string{"/control/internal/baseline"}},
+	},
+	{
+		name: "the cause knows the counts and messages only", packages: controlInternals("cause"), allowedDeps: append(controlInternals("counts", "message"), "/sdk"),
 		reason:           "it explains a stop from the reports, whatever has decided it",
 		violatingExample: pkg{path: "/control/internal/cause", deps: []string{"/control/gate"}},
 	},

@@ -51,7 +51,7 @@ func (c Counts) CallersPassingOn(callees []string, color sdk.Color, with Sample,
 		if whole := c.Served(with.Of(wholeRequests), cause.Since, settings, color); stats.AccountsFor(cause.Bad, whole.Unserved().Bad) {
 			callers = append(callers, wholeRequests.Service)
 		}
-		for _, caller := range c.callersOf(callee) {
+		for _, caller := range c.calls.Callers(callee) {
 			effect := c.CompareService(caller, color, with, settings)
 			if effect != nil && !effect.IsUndone() && stats.AccountsFor(cause.Bad, effect.Bad) {
 				callers = append(callers, caller)
@@ -61,24 +61,11 @@ func (c Counts) CallersPassingOn(callees []string, color sdk.Color, with Sample,
 	return callers
 }
 
-// callersOf returns the services that have called a service, also through others.
-func (c Counts) callersOf(service string) []string {
-	found := []string{service}
-	for i := 0; i < len(found); i++ {
-		for call := range c.calls {
-			if call[1] == found[i] && !slices.Contains(found, call[0]) {
-				found = append(found, call[0])
-			}
-		}
-	}
-	return found[1:]
-}
-
 // Without returns the sums without some services. Their failed calls no longer count as failures of their callers.
 func (s Sums) Without(services []string, c Counts) Sums {
 	levels := s.Levels.Without(services...)
 	for _, service := range services {
-		failed, callers := s.Levels.Of(Subject{service, attempts}).Failed, c.callersOf(service)
+		failed, callers := s.Levels.Of(Subject{service, attempts}).Failed, c.calls.Callers(service)
 		for i := range levels {
 			if l := &levels[i]; slices.Contains(callers, l.Service) {
 				l.Failed = max(0, l.Failed-failed)

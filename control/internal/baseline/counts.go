@@ -10,6 +10,7 @@ import (
 	"cmp"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/counts"
 	"github.com/bluegreen-go/bluegreen/internal/outcome"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -37,7 +38,7 @@ func (s Subject) compare(o Subject) int {
 // Counts contains the newest requests of a channel. The zero Counts has none.
 type Counts struct {
 	series map[Subject]*series
-	calls  map[[2]string]bool // by the calling and the called service
+	calls  counts.Calls
 	// entries has all reported intervals of whole requests. They are complete before the slot completeUntil.
 	entries       []outcome.Interval
 	completeUntil outcome.Slot
@@ -82,50 +83,50 @@ func (s *series) bySlot(color sdk.Color, hasOuter bool) map[outcome.Slot]outcome
 	return s.withoutOuter[color]
 }
 
-const (
-	// windowSlots is the number of slots that count as the present. Intervals of this age are one slot long.
-	windowSlots = 5
-	// reportDelay is how long a report takes from its process to a reader.
-	reportDelay = 3 * time.Second
-)
+// windowSlots is the number of slots that count as the present. Intervals of this age are one slot long.
+const windowSlots = 5
 
-// Read adds up the reports. A process that has not reported for longer than its pace has had no requests since.
+// Read is [Sum] for a caller that reads the reports for nothing else.
 func Read(ch *sdk.Channel, reports []sdk.Report, now time.Time) Counts {
-	c := Counts{series: map[Subject]*series{}, calls: map[[2]string]bool{}, completeUntil: outcome.SlotOf(now)}
+	return Sum(ch, counts.Read(ch.Name, reports), now)
+}
+
+// Sum returns the newest requests in a table. A process that has not reported for longer than its pace has had none since.
+func Sum(ch *sdk.Channel, table counts.Table, now time.Time) Counts {
+	c := Counts{series: map[Subject]*series{}, calls: counts.Calls{}, completeUntil: outcome.SlotOf(now), firstSlot: outcome.SlotOf(now)}
 	c.channel, c.now, c.reporting = ch, now, map[string]bool{}
-	c.jobs = readJobProcesses(ch, reports)
-	histories, firstSlot, traffic := make([]outcome.History, len(reports)), outcome.SlotOf(now), map[string]float64{}
-	for i := range reports {
-		r := &reports[i]
-		c.reporting[r.Identity.Service] = true
-		if service := r.Identity.Service; ch.Has(service) {
-			traffic[service] += r.Traffic
+	c.jobs = readJobProcesses(ch, table.Reports)
+	traffic := map[string]float64{}
+	for i := range table.Processes {
+		p := &table.Processes[i]
+		c.reporting[p.Identity.Service] = true
+		if service := p.Identity.Service; ch.Has(service) {
+			traffic[service] += p.Traffic
 			c.reportedTraffic = max(c.reportedTraffic, traffic[service])
 		}
-		of, _ := r.Of(ch.Name)
-		histories[i], _ = outcome.Parse(of.Outcomes) // earlier versions have no history
-		for _, s := range histories[i].Streams {
+		h, _ := p.History() // earlier versions have none
+		for _, s := range h.Streams {
 			if len(s.Intervals) > 0 {
-				firstSlot = min(firstSlot, s.Intervals[0].From)
+				c.firstSlot = min(c.firstSlot, s.Intervals[0].From)
 			}
 			if s.Kind.Base() == outcome.Entry {
 				c.entries = append(c.entries, s.Intervals...)
 			}
 		}
 	}
-	c.firstSlot = firstSlot
-	for i := range reports {
-		h := &histories[i]
-		if now.Sub(h.CompleteUntil).Abs() > h.MaxReportInterval+reportDelay {
+	for i := range table.Processes {
+		p := &table.Processes[i]
+		h, _ := p.History()
+		if now.Sub(h.CompleteUntil).Abs() > counts.MaxAge(h) {
 			continue
 		}
-		if ch.Has(reports[i].Identity.Service) {
-			c.addProgress(&reports[i])
+		if ch.Has(p.Identity.Service) {
+			c.addProgress(p.Report)
 		}
 		if len(h.Streams) > 0 {
 			c.completeUntil = min(c.completeUntil, outcome.SlotOf(h.CompleteUntil))
-			c.addProcess(ch, &reports[i].Identity, h, firstSlot)
-			c.addOperations(ch, &reports[i])
+			c.addProcess(ch, &p.Identity, h, c.firstSlot)
+			c.addOperations(ch, p)
 		}
 	}
 	return c
@@ -138,8 +139,8 @@ func (c *Counts) addProcess(ch *sdk.Channel, id *sdk.Identity, h *outcome.Histor
 	rateFrom := max(from, min(firstSlot+1, outcome.SlotOf(h.CompleteUntil)-1), firstSlot)
 	seconds := max(h.CompleteUntil.Sub(rateFrom.Time()), outcome.SlotLength).Seconds()
 	for _, stream := range h.Streams {
-		if stream.Kind.Base() == outcome.Attempt && stream.Name != id.Service { // an entry counts attempts on itself
-			c.calls[[2]string{id.Service, stream.Name}] = true
+		if stream.Kind.Base() == outcome.Attempt {
+			c.calls.Add(id.Service, stream.Name)
 		}
 		for _, subject := range subjectsOf(ch, id, stream.Key) {
 			for _, in := range stream.Intervals {

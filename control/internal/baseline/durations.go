@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/counts"
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/internal/outcome"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -45,16 +46,15 @@ func slowLimit(usual time.Duration, t plan.Tolerance) time.Duration {
 }
 
 // addOperations adds the totals of a process to the subjects that have requests.
-func (c *Counts) addOperations(ch *sdk.Channel, r *sdk.Report) {
-	of, _ := r.Of(ch.Name)
-	totals, _ := outcome.ParseTotals(of.Totals) // earlier versions have no totals
+func (c *Counts) addOperations(ch *sdk.Channel, p *counts.Process) {
+	totals, _ := p.Totals() // earlier versions have none
 	for i := range totals.Operations {
 		o := &totals.Operations[i]
 		own := timing{o.Sum(outcome.Timed), o.Sum(outcome.BinSum)}
 		if own.count.All() <= 0 {
 			continue
 		}
-		for _, subject := range subjectsOf(ch, &r.Identity, o.Key) {
+		for _, subject := range subjectsOf(ch, &p.Identity, o.Key) {
 			if s := c.series[subject]; s != nil && subject != wholeRequests {
 				operations := s.byOperation.Of(sdk.Color(o.Color))
 				operations[o.Name] = operations[o.Name].plus(own)

@@ -85,7 +85,7 @@ func (c Counts) Compare(color sdk.Color, with Sample, settings *plan.Health) *Ha
 
 // rank orders harms. Lasting ones come first, then causes before their callers, then failures before slowness.
 func (c Counts) rank(h *Harm, all []*Harm) (rank []int) {
-	passesOn := slices.ContainsFunc(all, func(cause *Harm) bool { return c.calls[[2]string{h.Usual.Service, cause.Usual.Service}] })
+	passesOn := slices.ContainsFunc(all, func(cause *Harm) bool { return c.calls.Has(h.Usual.Service, cause.Usual.Service) })
 	for _, isLater := range []bool{!h.IsLasting, h.isAtEntry, passesOn, h.Limit > 0} {
 		if rank = append(rank, 0); isLater {
 			rank[len(rank)-1] = 1

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/counts"
 	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/progress"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -242,7 +243,7 @@ func (q *queues) loadOf(name string, usual Topic) (offered, done float64, isKnow
 
 // asUndone returns harm by work that is not done. As with failures, Since covers only the newest evidence.
 func (h Harm) asUndone(now time.Time, lasted time.Duration, text message.Message) *Harm {
-	h.Since = now.Add(-min(lasted, lastingStall+reportDelay))
+	h.Since = now.Add(-min(lasted, lastingStall+counts.ReportDelay))
 	h.Undone = text
 	return &h
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/counts"
 	"github.com/bluegreen-go/bluegreen/internal/outcome"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -92,7 +93,7 @@ func TestFind(t *testing.T) {
 			want: "order Slow: no unusual failures in the finished work on blue; commonest status: OK"},
 	} {
 		got, process := "", ""
-		if c := Find("shop", reportsOf(usual, tt.work), sdk.Blue, tt.suspect); c != nil {
+		if c := Find(counts.Read("shop", reportsOf(usual, tt.work)), sdk.Blue, tt.suspect); c != nil {
 			if got = c.Text().String(); len(c.Examples) == outcome.MaxExamples {
 				process = c.Examples[0].Process
 			}
@@ -105,7 +106,7 @@ func TestFind(t *testing.T) {
 
 func TestLateFaultOnBothColoursHasItsSampledTraceFirst(t *testing.T) {
 	reports := reportsOf([]work{{"order", outcome.Call, "Buy", "", 500, 500}}, []work{{"order", outcome.Call, "Buy", "500", 100, 100}})
-	c := Find("shop", reports, sdk.Neutral, Suspect{})
+	c := Find(counts.Read("shop", reports), sdk.Neutral, Suspect{})
 	if c == nil || c.Operation != "Buy" || len(c.Examples) != 3 || c.Examples[0].Trace != Sampled || c.Examples[1].Trace != Unsampled {
 		t.Fatalf("got %+v, want Buy with one sampled and two unsampled traces", c)
 	}
@@ -130,7 +131,7 @@ func TestChanceIsRarelyACause(t *testing.T) {
 			blue, green := failures(), failures()
 			all = append(all, work{"order", outcome.Call, fmt.Sprint(i), "500", blue, green}, work{"order", outcome.Call, fmt.Sprint(i), "", 100 - blue, 100 - green})
 		}
-		if Find("shop", reportsOf(all), sdk.Blue, Suspect{}) != nil {
+		if Find(counts.Read("shop", reportsOf(all)), sdk.Blue, Suspect{}) != nil {
 			blamed++
 		}
 	}

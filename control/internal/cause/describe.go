@@ -10,7 +10,7 @@ import (
 )
 
 // describe returns the cause for the selected candidate.
-func (c *counts) describe(k candidate, all []candidate) *Cause {
+func (c *sums) describe(k candidate, all []candidate) *Cause {
 	sets := slices.DeleteFunc(slices.Clone(c.examples), func(s reportedSet) bool {
 		isOperation := s.place.service == k.service && s.place.kind == k.kind && (k.name == "" || s.place.name == k.name)
 		isResult := s.Result == k.result || s.Result.IsFailure() && k.result.IsFailure()
@@ -35,7 +35,7 @@ func (c *counts) describe(k candidate, all []candidate) *Cause {
 	return found
 }
 
-func (c *counts) newCause(at place, color sdk.Color, bad outcome.Mark, symptom Symptom, status string) *Cause {
+func (c *sums) newCause(at place, color sdk.Color, bad outcome.Mark, symptom Symptom, status string) *Cause {
 	count := func(m outcome.Mark) sdk.PerColor[int64] {
 		return sdk.PerColor[int64]{Blue: c.places[at][sdk.Blue].Of(m).All(), Green: c.places[at][sdk.Green].Of(m).All()}
 	}
@@ -96,7 +96,7 @@ func bestExamples(sets []reportedSet) (best []Example) {
 }
 
 // describeSuspect returns the operation of a verdict that is not about bad results; nil if it is unknown.
-func (c *counts) describeSuspect(s Suspect, newCode sdk.Color) *Cause {
+func (c *sums) describeSuspect(s Suspect, newCode sdk.Color) *Cause {
 	if s.HasBadResults || newCode == sdk.Neutral {
 		return nil
 	}

@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/counts"
 	"github.com/bluegreen-go/bluegreen/internal/outcome"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -21,10 +22,10 @@ type Suspect struct {
 // in about one comparison of 4,000.
 const minEvidence = 6
 
-// Find returns the worst operation in the reports of a channel, or nil if none stands out. newCode is the colour
+// Find returns the worst operation in the counts of a channel, or nil if none stands out. newCode is the colour
 // with the new code, or neutral if both colours run the same code. Failures that the old code has too are no cause.
-func Find(channel string, reports []sdk.Report, newCode sdk.Color, suspect Suspect) *Cause {
-	c := readCounts(channel, reports)
+func Find(table counts.Table, newCode sdk.Color, suspect Suspect) *Cause {
+	c := sum(table)
 	all := c.candidates(newCode)
 	eligible := filter(all, func(k candidate) bool {
 		isSuspect := k.service == suspect.Service
@@ -56,14 +57,14 @@ func filter(all []candidate, keeps func(candidate) bool) []candidate {
 	return slices.DeleteFunc(slices.Clone(all), func(k candidate) bool { return !keeps(k) })
 }
 
-func (c *counts) sortedPlaces() []place {
+func (c *sums) sortedPlaces() []place {
 	return slices.SortedFunc(maps.Keys(c.places), func(a, b place) int {
 		return cmp.Or(cmp.Compare(a.service, b.service), cmp.Compare(a.kind, b.kind), cmp.Compare(a.name, b.name))
 	})
 }
 
 // candidates returns the one with the most evidence first.
-func (c *counts) candidates(newCode sdk.Color) (all []candidate) {
+func (c *sums) candidates(newCode sdk.Color) (all []candidate) {
 	for _, at := range c.sortedPlaces() {
 		for _, color := range sdk.Colors {
 			if newCode != sdk.Neutral && color != newCode {
@@ -146,7 +147,7 @@ func worstOfService(all []candidate, k candidate) candidate {
 }
 
 // followCalls goes from a service to the called one whose failures explain at least half of its own.
-func (c *counts) followCalls(all []candidate, k candidate) candidate {
+func (c *sums) followCalls(all []candidate, k candidate) candidate {
 	visited := map[string]bool{}
 	for k.result.IsFailure() {
 		visited[k.service] = true

@@ -36,7 +36,7 @@ func (f *Fleet) assumeCallsOfExternalServices() {
 	}
 	var withoutCaller, withCaller []*Service
 	for _, s := range f.Services {
-		callsIt := func(caller *Service) bool { return slices.Contains(caller.directCallees, s.Name) }
+		callsIt := func(caller *Service) bool { return f.calls.Has(caller.Name, s.Name) }
 		switch {
 		case !s.IsInChannel || s.IsExternal:
 		case slices.ContainsFunc(f.Services, callsIt) || len(s.KeysOf(outcome.Entry)) > 0:
@@ -46,10 +46,10 @@ func (f *Fleet) assumeCallsOfExternalServices() {
 		}
 	}
 	for _, callee := range slices.Concat(withoutCaller, withCaller) {
-		reached := f.transitiveCallees(callee)
+		reached := f.calls.Callees(callee.Name)
 		for _, caller := range f.Services {
 			if caller.IsExternal && !reached[caller.Name] {
-				caller.directCallees = append(caller.directCallees, callee.Name)
+				f.calls.Add(caller.Name, callee.Name)
 			}
 		}
 	}

@@ -1,4 +1,4 @@
-// Package aggregate is the first stage of the verdict: it adds up the reports of a channel's processes. It judges nothing.
+// Package aggregate is the first stage of the verdict: it sums the rows of a [counts.Table] for a trial. It judges nothing.
 //
 // A report has two forms of counts. Intervals say when requests ended, but only for the busiest operations; they become
 // a [Period]. Totals exist for each operation and result; they become an [Operation].
@@ -11,6 +11,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/counts"
 	"github.com/bluegreen-go/bluegreen/internal/outcome"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -30,6 +31,7 @@ type Fleet struct {
 	HasBriefReports     bool         // only witnesses name their calls
 
 	byName        map[string]*Service
+	calls         counts.Calls // to the services of the channel
 	streams       map[Key][]hostStream
 	openingSlots  sdk.PerColor[outcome.Slot] // see [outcome.History.ReopenedSlot]
 	isIdle        []bool                     // by the index of the report: the process has counted nothing since
@@ -39,33 +41,29 @@ type Fleet struct {
 
 // hostStream is a stream of one process.
 type hostStream struct {
-	host, reporter string
+	process *sdk.Identity
 	*outcome.Stream
 }
 
-const (
-	// reportDelay is how long a report takes from its process to a reader.
-	reportDelay = 3 * time.Second
-	// promptDelay is the time after a slot in which most of its prompt reports arrive.
-	promptDelay = 2 * time.Second
-)
+// promptDelay is the time after a slot in which most of its prompt reports arrive.
+const promptDelay = 2 * time.Second
 
 // Read adds up the intervals and the totals. If newCode is [sdk.Neutral], Read finds the colour in the reports, and
 // returns nil if the colours are not known to run different code. kept may be nil.
-func Read(ch *sdk.Channel, newCode sdk.Color, reports []sdk.Report, now time.Time, kept Histories) *Fleet {
-	f := ReadIntervals(ch, newCode, reports, now, kept)
+func Read(ch *sdk.Channel, newCode sdk.Color, table counts.Table, now time.Time, kept Histories) *Fleet {
+	f := ReadIntervals(ch, newCode, table, now, kept)
 	if newCode == sdk.Neutral {
 		f.New = f.findNewCode()
 	}
 	if f.New == sdk.Neutral {
 		return nil
 	}
-	for i := range reports {
-		f.addTotals(&reports[i], f.isIdle[i])
+	for i := range table.Processes {
+		f.addTotals(&table.Processes[i], f.isIdle[i])
 	}
 	f.assumeCallsOfExternalServices()
 	for _, s := range f.Services {
-		s.Callees = f.transitiveCallees(s)
+		s.Callees = f.calls.Callees(s.Name)
 		s.sumTotals()
 	}
 	return f
@@ -73,26 +71,25 @@ func Read(ch *sdk.Channel, newCode sdk.Color, reports []sdk.Report, now time.Tim
 
 // ReadIntervals adds up only the intervals. A process that has not reported for longer than its pace has
 // counted nothing since, or is unreachable. The other processes do not wait for it.
-func ReadIntervals(ch *sdk.Channel, newCode sdk.Color, reports []sdk.Report, now time.Time, kept Histories) *Fleet {
+func ReadIntervals(ch *sdk.Channel, newCode sdk.Color, table counts.Table, now time.Time, kept Histories) *Fleet {
+	rows := table.Processes
 	f := &Fleet{
-		Channel: ch, New: newCode, Reports: reports, Now: now, ReportedUntil: now, FirstIncompleteSlot: math.MaxInt64,
-		byName: map[string]*Service{}, streams: map[Key][]hostStream{}, isIdle: make([]bool, len(reports)),
+		Channel: ch, New: newCode, Reports: table.Reports, Now: now, ReportedUntil: now, FirstIncompleteSlot: math.MaxInt64,
+		byName: map[string]*Service{}, calls: counts.Calls{}, streams: map[Key][]hostStream{}, isIdle: make([]bool, len(rows)),
 	}
-	f.addServices()
+	f.addServices(rows)
 	var opened [3][]outcome.Slot
-	streams := make([][]outcome.Stream, len(reports))
-	for i := range reports {
-		r := &reports[i]
-		of, _ := r.Of(ch.Name)
-		h, err := kept.read(r.Identity.Boot, of.Outcomes, newCode, now)
-		f.addProcess(r, &h, err == nil)
+	streams := make([][]outcome.Stream, len(rows))
+	for i := range rows {
+		h, hasCounts := kept.read(&rows[i], newCode, now)
+		f.addProcess(rows[i].Report, &h, hasCounts)
 		streams[i] = h.Streams
 		for color, slot := range h.ReopenedSlot {
 			if slot > 0 {
 				opened[color] = append(opened[color], slot)
 			}
 		}
-		f.isIdle[i] = now.Sub(h.CompleteUntil) > h.MaxReportInterval+reportDelay
+		f.isIdle[i] = now.Sub(h.CompleteUntil) > counts.MaxAge(&h)
 		if len(h.Streams) == 0 || f.isIdle[i] {
 			continue
 		}
@@ -101,8 +98,8 @@ func ReadIntervals(ch *sdk.Channel, newCode sdk.Color, reports []sdk.Report, now
 			f.ReportedUntil = h.CompleteUntil
 		}
 	}
-	for i := range reports { // the streams that count depend on all processes of a service
-		f.addStreams(&reports[i].Identity, streams[i])
+	for i := range rows { // the streams that count depend on all processes of a service
+		f.addStreams(&rows[i].Identity, streams[i])
 	}
 	f.addExternalInstances()
 	kept.forgetAbsent(now)
@@ -119,17 +116,13 @@ func ReadIntervals(ch *sdk.Channel, newCode sdk.Color, reports []sdk.Report, now
 	return f
 }
 
-func (f *Fleet) addServices() {
+func (f *Fleet) addServices(rows []counts.Process) {
 	for _, name := range f.Channel.Services {
 		f.addService(name)
 	}
-	for i := range f.Reports {
-		r := &f.Reports[i]
-		s := f.addService(r.Identity.Service)
-		if r.Identity.Color == sdk.Neutral {
-			continue
-		}
-		if of, _ := r.Of(f.Channel.Name); of.Outcomes != "" && of.Totals == "" {
+	for _, p := range rows {
+		s := f.addService(p.Identity.Service)
+		if p.Identity.Color != sdk.Neutral && p.HistoryText != "" && p.TotalsText == "" {
 			s.LacksTotals = true
 		}
 	}
@@ -179,12 +172,10 @@ func (f *Fleet) addStreams(id *sdk.Identity, streams []outcome.Stream) {
 				continue
 			}
 			key = Key{s.Name, kind, ""}
-			if s.Name != id.Service && !slices.Contains(service.directCallees, s.Name) { // an entry counts attempts on itself
-				service.directCallees = append(service.directCallees, s.Name)
-			}
+			f.calls.Add(id.Service, s.Name)
 		}
 		if sdk.Color(s.Color) != sdk.Neutral && len(s.Intervals) > 0 {
-			f.streams[key] = append(f.streams[key], hostStream{id.Host, id.Service, &streams[i]})
+			f.streams[key] = append(f.streams[key], hostStream{id, &streams[i]})
 		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/counts"
 	"github.com/bluegreen-go/bluegreen/internal/outcome"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -26,25 +27,38 @@ type keptHistory struct {
 }
 
 // read returns the history of a process up to its report. A nil map returns only what the report has.
-func (all Histories) read(boot, text string, newCode sdk.Color, now time.Time) (outcome.History, error) {
-	kept := all[boot]
-	if kept == nil || kept.text != text {
-		h, err := outcome.Parse(text)
-		if err != nil || all == nil {
-			return h, err
+func (all Histories) read(p *counts.Process, newCode sdk.Color, now time.Time) (_ outcome.History, hasCounts bool) {
+	kept := all[p.Identity.Boot]
+	if kept == nil || kept.text != p.HistoryText {
+		h, ok := p.History()
+		if !ok || all == nil {
+			return *h, ok
 		}
 		if kept == nil {
 			kept = &keptHistory{}
-			all[boot] = kept
+			all[p.Identity.Boot] = kept
 		}
-		kept.update(h, text)
+		kept.update(clone(*h), p.HistoryText)
 	}
 	if kept.lastSeen = now; kept.newCode != newCode {
 		kept.newCode, kept.erased = newCode, nil
 	}
 	h := kept.History
 	h.Streams = append(slices.Clip(h.Streams), kept.erased...)
-	return h, nil
+	return h, true
+}
+
+// clone returns a history with its own memory. [outcome.History.Extend] changes it, and the table has other readers.
+func clone(h outcome.History) outcome.History {
+	h.Streams = slices.Clone(h.Streams)
+	for i, s := range h.Streams {
+		intervals := slices.Clone(s.Intervals)
+		for j := range intervals {
+			intervals[j].Latencies.Counts = slices.Clone(intervals[j].Latencies.Counts)
+		}
+		h.Streams[i].Intervals = intervals
+	}
+	return h
 }
 
 func (k *keptHistory) update(h outcome.History, text string) {

@@ -27,7 +27,7 @@ func (f *Fleet) IntervalsOf(k Key) iter.Seq[Interval] {
 	return func(yield func(Interval) bool) {
 		for _, s := range f.streams[k] {
 			for i := range s.Intervals {
-				if !yield(Interval{sdk.Color(s.Color), s.host, s.reporter, &s.Intervals[i]}) {
+				if !yield(Interval{sdk.Color(s.Color), s.process.Host, s.process.Service, &s.Intervals[i]}) {
 					return
 				}
 			}

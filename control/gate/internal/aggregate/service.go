@@ -45,9 +45,8 @@ type Service struct {
 	LacksOuter     bool              // a process has an earlier SDK, which counts neither outer results nor causes
 	Totals
 
-	directCallees []string
-	witnesses     sdk.PerColor[int] // the part of Processes that names its calls
-	lacksCounts   bool              // a process reports no intervals
+	witnesses   sdk.PerColor[int] // the part of Processes that names its calls
+	lacksCounts bool              // a process reports no intervals
 }
 
 // IsCounted reports whether both colours have processes, and all of them count their requests.
@@ -79,17 +78,6 @@ func (f *Fleet) Service(name string) *Service {
 
 // Calls reports whether a service calls another one, also through others.
 func (f *Fleet) Calls(caller, callee string) bool { return f.Service(caller).Callees[callee] }
-
-func (f *Fleet) transitiveCallees(s *Service) map[string]bool {
-	found := map[string]bool{}
-	for next := slices.Clone(s.directCallees); len(next) > 0; next = next[1:] {
-		if name := next[0]; !found[name] {
-			found[name] = true
-			next = append(next, f.byName[name].directCallees...)
-		}
-	}
-	return found
-}
 
 // OldPerNewProcess returns the ratio of the processes that count a subject. Only witnesses name calls.
 func (f *Fleet) OldPerNewProcess(k Key) float64 {

@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/counts"
 	"github.com/bluegreen-go/bluegreen/control/internal/stats"
 	"github.com/bluegreen-go/bluegreen/internal/inventory"
 	"github.com/bluegreen-go/bluegreen/internal/outcome"
@@ -92,16 +93,15 @@ func (c *Code) Lacks(k Key) bool {
 // HasRemoved reports whether only the old code has the consumer group or the job of an operation.
 func (t *Totals) HasRemoved(k Key) bool { return t.New.Lacks(k) && t.Old.Work[k.WithoutTopic()] }
 
-func (f *Fleet) addTotals(r *sdk.Report, isIdle bool) {
-	s, color := f.byName[r.Identity.Service], r.Identity.Color
-	of, _ := r.Of(f.Channel.Name)
-	t, err := outcome.ParseTotals(of.Totals)
+func (f *Fleet) addTotals(p *counts.Process, isIdle bool) {
+	s, color := f.byName[p.Identity.Service], p.Identity.Color
+	t, hasTotals := p.Totals()
 	switch {
 	case s.IsInChannel && color == sdk.Neutral:
 		return
 	case !s.IsInChannel && len(t.Operations) == 0:
 		return
-	case err != nil:
+	case !hasTotals:
 		s.IsIncomplete = true
 		return
 	case t.IsTruncated:
@@ -109,34 +109,41 @@ func (f *Fleet) addTotals(r *sdk.Report, isIdle bool) {
 	case s.IsInChannel && s.witnesses.Of(color) == 0:
 		s.IsIncomplete = true
 	}
-	f.ageTallies(&t, isIdle)
-	s.addOperations(r.Identity.Host, &t, f.New)
+	s.addOperations(p.Identity.Host, f.aged(t, isIdle), f.New)
 	switch {
 	case !s.IsInChannel:
 	case color == f.New:
-		s.New.addProcess(r, &t)
+		s.New.addProcess(p.Report, t)
 		for _, test := range t.Tests {
 			key := Key{s.Name, test.Kind, test.Name}
 			s.Tests[key] = s.Tests[key] || test.HasSucceeded
 		}
 	default:
-		s.Old.addProcess(r, &t)
+		s.Old.addProcess(p.Report, t)
 	}
 }
 
-// ageTallies moves the counts of an old report into the periods to which they belong by now.
-func (f *Fleet) ageTallies(t *outcome.Totals, isIdle bool) {
+// aged returns the totals of an old report with their counts in the periods to which they belong by now.
+func (f *Fleet) aged(t *outcome.Totals, isIdle bool) *outcome.Totals {
 	share := f.Channel.Share
 	isPastStep := t.Share[sdk.Blue] != share.Blue || t.Share[sdk.Green] != share.Green
-	for _, o := range t.Operations {
-		for i, m := range o.Marks {
+	if !isPastStep && !isIdle {
+		return t
+	}
+	aged := *t
+	aged.Operations = slices.Clone(t.Operations)
+	for i, o := range aged.Operations {
+		marks := slices.Clone(o.Marks)
+		for j, m := range marks {
 			if isPastStep && share.Of(sdk.Color(o.Color)) > 0 {
-				o.Marks[i].Tally = outcome.Tally{Earlier: m.All()}
+				marks[j].Tally = outcome.Tally{Earlier: m.All()}
 			} else if isIdle {
-				o.Marks[i].Tally = outcome.Tally{Earlier: m.Earlier, Settled: m.Step()}
+				marks[j].Tally = outcome.Tally{Earlier: m.Earlier, Settled: m.Step()}
 			}
 		}
+		aged.Operations[i].Marks = marks
 	}
+	return &aged
 }
 
 func (s *Service) addOperations(host string, t *outcome.Totals, newCode sdk.Color) {
@@ -164,12 +171,14 @@ func (s *Service) addOperations(host string, t *outcome.Totals, newCode sdk.Colo
 			s.byKey[key] = sum
 		}
 		sum.HasEntries = sum.HasEntries || isEntry
+		code := &sum.Old
 		if sdk.Color(o.Color) == newCode {
-			sum.New.Add(o)
-			sum.NewByHost = append(sum.NewByHost, HostOperation{host, o})
-		} else {
-			sum.Old.Add(o)
+			code, sum.NewByHost = &sum.New, append(sum.NewByHost, HostOperation{host, o})
 		}
+		if code.Marks == nil { // all processes have about the same marks
+			code.Marks = make([]outcome.MarkTally, 0, len(o.Marks))
+		}
+		code.Add(o)
 	}
 }
 

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/internal/baseline"
+	"github.com/bluegreen-go/bluegreen/control/internal/counts"
 	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/control/internal/monitor"
 	"github.com/bluegreen-go/bluegreen/control/internal/ramp"
@@ -33,15 +34,16 @@ type account struct {
 	plan   *plan.Plan
 	watch  monitor.State // with the present traffic
 	rules  *sdk.Channel  // nil: unknown
+	table  counts.Table
 	counts baseline.Counts
 }
 
 func newAccount(rec *record.Record, in timeline.Input) *account {
-	a := &account{Input: in, rec: rec, plan: rec.ParsedPlan(), watch: rec.Watch()}
+	a := &account{Input: in, rec: rec, plan: rec.ParsedPlan(), watch: rec.Watch(), table: counts.Read(rec.Channel, in.Reports)}
 	a.Now = cmp.Or(in.Now, rec.Since)
 	if in.Status != nil && !rec.State.Over() {
 		a.rules = in.Status.Channel
-		a.counts = baseline.Read(a.rules, in.Reports, a.Now)
+		a.counts = baseline.Sum(a.rules, a.table, a.Now)
 	}
 	a.watch.Traffic = cmp.Or(a.watch.Traffic, a.counts.Traffic(), a.counts.ReportedTraffic())
 	for _, rate := range in.Traffic {
@@ -164,7 +166,7 @@ func (a *account) addVerdict(t *timeline.Timeline, users timeline.Users) {
 	case a.Health != nil && !state.Over():
 		t.Verdict = a.Health.String()
 		if hasFindings && a.rec.Facts.Cause == nil {
-			t.Suspicion = a.rec.CauseOf(a.Health.Findings[0], a.Reports)
+			t.Suspicion = a.rec.CauseOf(a.Health.Findings[0], a.table)
 		}
 	default:
 		isSummary := func(c record.Change) bool { return c.Status == record.Completed }

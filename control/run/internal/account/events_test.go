@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/gate"
+	"github.com/bluegreen-go/bluegreen/control/internal/counts"
 	"github.com/bluegreen-go/bluegreen/control/run/internal/record"
 	"github.com/bluegreen-go/bluegreen/control/timeline"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -54,7 +55,7 @@ func TestSuspicionIsToldOnceAndStaysInTheHistory(t *testing.T) {
 	var w SuspicionWatch
 	var got []string
 	for i, h := range []*gate.Health{clears, suspects, clears, suspects, nil, clears, clears, clears} {
-		for _, e := range w.Observe(r.Record, h, nil, r.Since.Add(time.Duration(i)*5*time.Second)) {
+		for _, e := range w.Observe(r.Record, h, counts.Table{}, r.Since.Add(time.Duration(i)*5*time.Second)) {
 			got = append(got, fmt.Sprint(i, " ", e))
 		}
 	}

@@ -4,10 +4,10 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/gate"
+	"github.com/bluegreen-go/bluegreen/control/internal/counts"
 	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/control/run/internal/record"
 	"github.com/bluegreen-go/bluegreen/control/timeline"
-	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 var (
@@ -29,7 +29,7 @@ type SuspicionWatch struct {
 }
 
 // Observe returns an event if a verdict begins or ends a suspicion. h is nil while the colours are not compared.
-func (w *SuspicionWatch) Observe(rec *record.Record, h *gate.Health, reports []sdk.Report, now time.Time) []timeline.Event {
+func (w *SuspicionWatch) Observe(rec *record.Record, h *gate.Health, table counts.Table, now time.Time) []timeline.Event {
 	suspected := w.service
 	switch {
 	case rec.State.IsAsking, len(rec.ComparingGates()) == 0: // the question or the abort has the figures
@@ -38,7 +38,7 @@ func (w *SuspicionWatch) Observe(rec *record.Record, h *gate.Health, reports []s
 	case len(h.Findings) > 0:
 		f := h.Findings[0]
 		if w.service, w.seenAt = f.Service, now; f.Service != suspected {
-			s := newSuspicion(rec, f, reports, now)
+			s := newSuspicion(rec, f, table, now)
 			w.Found = append(w.Found, s)
 			return []timeline.Event{suspicionEvent(s)}
 		}
@@ -49,12 +49,12 @@ func (w *SuspicionWatch) Observe(rec *record.Record, h *gate.Health, reports []s
 	return nil
 }
 
-func newSuspicion(rec *record.Record, f gate.Finding, reports []sdk.Report, now time.Time) record.Suspicion {
+func newSuspicion(rec *record.Record, f gate.Finding, table counts.Table, now time.Time) record.Suspicion {
 	s := record.Suspicion{At: now, Figures: record.TruncateReason(f.String())}
 	if f.IsOfBystander {
 		s.Figures += "; this service has nothing to do with the release"
 	}
-	if c := rec.CauseOf(f, reports); c != nil && len(c.Examples) > 0 {
+	if c := rec.CauseOf(f, table); c != nil && len(c.Examples) > 0 {
 		s.Example = &c.Examples[0]
 	}
 	return s

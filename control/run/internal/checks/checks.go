@@ -12,6 +12,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/control/gate"
 	"github.com/bluegreen-go/bluegreen/control/internal/baseline"
+	"github.com/bluegreen-go/bluegreen/control/internal/counts"
 	"github.com/bluegreen-go/bluegreen/control/internal/measure"
 	"github.com/bluegreen-go/bluegreen/control/internal/monitor"
 	"github.com/bluegreen-go/bluegreen/control/internal/response"
@@ -64,6 +65,8 @@ type Snapshot struct {
 type Fleet struct {
 	gates.Reading // Rules is nil if they cannot be read
 
+	// Counts is the table of the reports, for the verdict, the baseline and the search for a cause.
+	Counts      counts.Table
 	PublishedAt time.Time // of the rules, by the clock of this process
 	// UnreadableFor is how long reports have been unreadable in the present task, without waits for the backend.
 	UnreadableFor time.Duration
@@ -144,7 +147,7 @@ func health(s *Snapshot, m *Memory) Result {
 	}
 	if f.Rules.IsActive() {
 		o.Phase = rec.WatchPhase()
-		o.Counts = baseline.Read(f.Rules, f.Reports, s.Now)
+		o.Counts = baseline.Sum(f.Rules, f.Counts, s.Now)
 		o.IsUnreadable = f.Unreadable != nil
 		o.AwaitsReports = f.AwaitsReports
 	}

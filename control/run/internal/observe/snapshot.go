@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/gate"
+	"github.com/bluegreen-go/bluegreen/control/internal/counts"
 	"github.com/bluegreen-go/bluegreen/control/internal/measure"
 	"github.com/bluegreen-go/bluegreen/control/internal/monitor"
 	"github.com/bluegreen-go/bluegreen/control/internal/response"
@@ -181,8 +182,9 @@ func (o *Observer) readFleet(ctx context.Context, s *checks.Snapshot, state moni
 		if f.Rules.IsActive() || len(o.comparing) > 0 {
 			o.readReports(ctx, f, state)
 		}
+		f.Counts = counts.Read(f.Rules.Name, f.Reports)
 		s.Now = clock.Now()
-		o.compareColors(ctx, f, state)
+		o.compareColors(counts.Share(ctx, f.Counts), f, state)
 	}
 	if f.Unreadable == nil {
 		o.unreadableFor = 0

@@ -3,16 +3,17 @@ package record
 import (
 	"github.com/bluegreen-go/bluegreen/control/gate"
 	"github.com/bluegreen-go/bluegreen/control/internal/cause"
+	"github.com/bluegreen-go/bluegreen/control/internal/counts"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// RecordCause sets [Facts.Cause] from the reports that have led to a stop. h is the last verdict, or nil.
-func (r *Record) RecordCause(reports []sdk.Report, h *gate.Health) {
+// RecordCause sets [Facts.Cause] from the counts that have led to a stop. h is the last verdict, or nil.
+func (r *Record) RecordCause(table counts.Table, h *gate.Health) {
 	var suspect cause.Suspect
 	if h != nil && len(h.Findings) > 0 && (h.State == gate.Worse || h.State == gate.Different) {
 		suspect = suspectOf(h.Findings[0])
 	}
-	r.Facts.Cause = r.findCause(reports, suspect)
+	r.Facts.Cause = r.findCause(table, suspect)
 }
 
 // suspectOf reads the documented values of [gate.Finding.Measure] and [gate.Finding.Of].
@@ -34,19 +35,19 @@ func (r *Record) CompleteCause(reports []sdk.Report) {
 	if c := r.Facts.Cause; c != nil {
 		suspect = cause.Suspect{Service: c.Service, Operation: c.Operation, HasBadResults: c.Symptom != cause.Other}
 	}
-	if found := r.findCause(reports, suspect); found.Improves(r.Facts.Cause) {
+	if found := r.findCause(counts.Read(r.Channel, reports), suspect); found.Improves(r.Facts.Cause) {
 		r.Facts.Cause = found
 	}
 }
 
-func (r *Record) findCause(reports []sdk.Report, suspect cause.Suspect) *cause.Cause {
+func (r *Record) findCause(table counts.Table, suspect cause.Suspect) *cause.Cause {
 	newCode := sdk.Neutral
 	for _, color := range sdk.Colors {
 		if r.Code.Of(color).Runs != OldCode && r.Code.Of(color.Other()).Runs == OldCode {
 			newCode = color
 		}
 	}
-	found := cause.Find(r.Channel, reports, newCode, suspect)
+	found := cause.Find(table, newCode, suspect)
 	if found == nil {
 		return nil
 	}

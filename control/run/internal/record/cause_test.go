@@ -6,6 +6,7 @@ import (
 
 	"gopkg.in/yaml.v3"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/counts"
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/internal/outcome"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -28,7 +29,8 @@ func TestSampledTracesLinkToTheViewerThatEarlierVersionsDoNotSee(t *testing.T) {
 		}}},
 	}
 	rec := Begun(p, text, "")
-	rec.RecordCause([]sdk.Report{{Identity: sdk.Identity{Service: "order"}, Channels: []sdk.ChannelReport{{Channel: rec.Channel, Totals: totals.Text()}}}}, nil)
+	reports := []sdk.Report{{Identity: sdk.Identity{Service: "order"}, Channels: []sdk.ChannelReport{{Channel: rec.Channel, Totals: totals.Text()}}}}
+	rec.RecordCause(counts.Read(rec.Channel, reports), nil)
 	rec.CompleteCause(nil) // the process has crashed
 	stored, err := rec.Render()
 	if err == nil {

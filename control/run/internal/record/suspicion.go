@@ -6,7 +6,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/control/gate"
 	"github.com/bluegreen-go/bluegreen/control/internal/cause"
-	"github.com/bluegreen-go/bluegreen/sdk"
+	"github.com/bluegreen-go/bluegreen/control/internal/counts"
 )
 
 // Suspicion is a finding of the verdict without proof, as it was in its first moment. A change of the release would
@@ -35,6 +35,6 @@ func (r *Record) RecordSuspicions(found []Suspicion) {
 }
 
 // CauseOf returns the worst operation behind a finding, with some of its requests; nil if the reports have none.
-func (r *Record) CauseOf(f gate.Finding, reports []sdk.Report) *cause.Cause {
-	return r.findCause(reports, suspectOf(f))
+func (r *Record) CauseOf(f gate.Finding, table counts.Table) *cause.Cause {
+	return r.findCause(table, suspectOf(f))
 }

@@ -1,6 +1,7 @@
 package cause
 
 import (
+	"github.com/bluegreen-go/bluegreen/control/internal/counts"
 	"github.com/bluegreen-go/bluegreen/internal/outcome"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -15,8 +16,8 @@ type place struct {
 // byColor has the totals of a place, with a colour as the index.
 type byColor [len(sdk.Colors) + 1]outcome.Operation
 
-// counts has the sums of all processes.
-type counts struct {
+// sums has the counts of all processes.
+type sums struct {
 	places map[place]*byColor
 	// failedCalls counts the failed attempts that one service has made on another.
 	failedCalls map[callEdge]int64
@@ -35,26 +36,23 @@ type reportedSet struct {
 	process *sdk.Identity
 }
 
-// readCounts leaves out the reports that it cannot read.
-func readCounts(channel string, reports []sdk.Report) *counts {
-	c := &counts{places: map[place]*byColor{}, failedCalls: map[callEdge]int64{}, isOutside: map[string]bool{}}
-	for i := range reports {
-		id := &reports[i].Identity
+func sum(table counts.Table) *sums {
+	c := &sums{places: map[place]*byColor{}, failedCalls: map[callEdge]int64{}, isOutside: map[string]bool{}}
+	for i := range table.Processes {
+		p := &table.Processes[i]
+		id := &p.Identity
 		if id.Color == sdk.Neutral && id.Lane == "" {
 			c.isOutside[id.Service] = true
 		}
-		of, _ := reports[i].Of(channel)
-		if totals, err := outcome.ParseTotals(of.Totals); err == nil {
-			for j := range totals.Operations {
-				c.add(id.Service, &totals.Operations[j])
-			}
-			for _, set := range totals.Examples {
-				c.examples = append(c.examples, reportedSet{set, placeOf(id.Service, set.Key), id})
-			}
+		totals, _ := p.Totals()
+		for j := range totals.Operations {
+			c.add(id.Service, &totals.Operations[j])
 		}
-		if history, err := outcome.Parse(of.Outcomes); err == nil {
-			c.addAttempts(id.Service, history)
+		for _, set := range totals.Examples {
+			c.examples = append(c.examples, reportedSet{set, placeOf(id.Service, set.Key), id})
 		}
+		history, _ := p.History()
+		c.addAttempts(id.Service, history)
 	}
 	return c
 }
@@ -69,7 +67,7 @@ func placeOf(reporter string, k outcome.Key) place {
 	return place{reporter, k.Kind.Base(), k.Name}
 }
 
-func (c *counts) add(reporter string, o *outcome.Operation) {
+func (c *sums) add(reporter string, o *outcome.Operation) {
 	at := placeOf(reporter, o.Key)
 	if c.places[at] == nil {
 		c.places[at] = &byColor{}
@@ -78,7 +76,7 @@ func (c *counts) add(reporter string, o *outcome.Operation) {
 }
 
 // addAttempts gives the attempts of a history the form of totals. Those in its newest intervals are recent.
-func (c *counts) addAttempts(caller string, h outcome.History) {
+func (c *sums) addAttempts(caller string, h *outcome.History) {
 	for _, s := range h.Streams {
 		if s.Kind.Base() != outcome.Attempt || s.Name == "" {
 			continue
