@@ -6,8 +6,6 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/gate/internal/compare"
-	"github.com/bluegreen-go/bluegreen/control/gate/internal/decide"
-	"github.com/bluegreen-go/bluegreen/control/gate/internal/explain"
 	"github.com/bluegreen-go/bluegreen/internal/outcome"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -58,13 +56,13 @@ type Finding struct {
 }
 
 // newFindings returns the public form of findings. Causes and effects are shown with the state of the verdict.
-func newFindings(decided []decide.Finding, state State, newCode sdk.Color) (all []Finding) {
+func newFindings(decided []compare.Signal, state State, newCode sdk.Color) (all []Finding) {
 	for _, d := range decided {
 		f := Finding{
 			Service: d.Service, Operation: d.Operation, Of: d.Unit, New: newCode, Limit: d.Limit, Measure: d.Measure, Result: d.Result,
 			State: state, Name: d.Name, Hosts: formatNames(d.Hosts), Users: d.Users, IsPassedOn: d.IsPassedOn, IsAgainstPast: d.IsAgainstPast,
 		}
-		f.IsOfBystander = d.Origin == explain.Bystander
+		f.IsOfBystander = d.Origin == compare.Bystander
 		f.Bad, f.All = countsByColor(d.Figures, newCode)
 		all = append(all, f)
 	}

@@ -1,6 +1,7 @@
 package gate
 
 import (
+	"slices"
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/gate/internal/aggregate"
@@ -75,7 +76,7 @@ func (t *Trial) judge(table counts.Table) *Health {
 	tests := t.runTests(fleet, reference.NewChooser(fleet, t.shares).Without(t.Overload.From, t.Overload.Until))
 	hasRunner := t.New != sdk.Neutral
 	decision := decide.Decide(fleet, t.explainSignals(fleet, &tests), hasRunner)
-	if decision.State != decide.Worse && t.Channel.StageOf(fleet.New) == sdk.Out {
+	if decision.State != compare.Worse && t.Channel.StageOf(fleet.New) == sdk.Out {
 		return nil // the next code of this colour has not served yet
 	}
 	return newHealth(fleet, &tests, decision)
@@ -92,14 +93,12 @@ func (t *Trial) runTests(fleet *aggregate.Fleet, references reference.Chooser) c
 	})
 }
 
-func (t *Trial) explainSignals(fleet *aggregate.Fleet, tests *compare.Result) (all []explain.Explained) {
+func (t *Trial) explainSignals(fleet *aggregate.Fleet, tests *compare.Result) []compare.Signal {
 	x := explain.Explainer{Fleet: fleet, Series: tests.Series, Accepted: t.Accepted}
 	if t.Settings != nil {
 		x.Expected = t.Settings.Expect
 	}
-	for _, s := range tests.Signals {
-		all = append(all, x.Explain(s))
-	}
-	x.MarkBystanders(all)
-	return all
+	signals := slices.Clone(tests.Signals) // the states of the services need the original names
+	x.Explain(signals)
+	return signals
 }

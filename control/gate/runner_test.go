@@ -7,9 +7,12 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/internal/baseline"
+	"github.com/bluegreen-go/bluegreen/control/internal/finding"
 	"github.com/bluegreen-go/bluegreen/control/internal/measure"
 	"github.com/bluegreen-go/bluegreen/control/internal/monitor"
 	"github.com/bluegreen-go/bluegreen/control/internal/response"
+	"github.com/bluegreen-go/bluegreen/control/internal/retest"
+	"github.com/bluegreen-go/bluegreen/control/internal/stats"
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/internal/test/fleetsim"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -50,17 +53,21 @@ func (r *simulatedRunner) judgeNext() {
 // respond executes the response to the last verdict, and reports whether the release may proceed.
 func (r *simulatedRunner) respond(o measure.Observation) bool {
 	h := r.health
-	v := &measure.Verdict{
-		IsDifferent: h.State == Different, FailsPlainly: h.FailsPlainly, IsStepCleared: h.IsStepCleared,
-		RetestPercent: h.RetestPercent, ReportedUntil: h.ReportedUntil,
+	o.Verdict, o.Coverage = nil, finding.Coverage{IsCompared: true, IsStepCleared: h.IsStepCleared, ReportedUntil: h.ReportedUntil}
+	for f, exists := range map[finding.Finding]bool{
+		{Kind: finding.Worse, Evidence: stats.Certain}:              h.State == Worse,
+		{Kind: finding.Different}:                                   h.State == Different,
+		{Kind: finding.FailsPlainly, Symptom: finding.Failures}:     h.FailsPlainly,
+		{Kind: finding.WorseThanEarlier, Symptom: finding.Failures}: h.RetestPercent == retest.ForFailures,
+		{Kind: finding.WorseThanEarlier, Symptom: finding.Slowness}: h.RetestPercent == retest.ForSlowness,
+	} {
+		if exists {
+			o.Verdict = append(o.Verdict, f)
+		}
 	}
 	for _, f := range h.Findings {
-		v.Names = append(v.Names, f.Name)
+		o.Verdict = append(o.Verdict, finding.Finding{Kind: finding.Suspect, Name: f.Name})
 	}
-	if h.State == Worse {
-		v.Failure = h.String()
-	}
-	o.Verdict = v
 	a := r.observe(o)
 	switch {
 	case a.Kind == response.FailGate:

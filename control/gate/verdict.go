@@ -9,7 +9,6 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/gate/internal/aggregate"
 	"github.com/bluegreen-go/bluegreen/control/gate/internal/compare"
 	"github.com/bluegreen-go/bluegreen/control/gate/internal/decide"
-	"github.com/bluegreen-go/bluegreen/control/gate/internal/explain"
 	"github.com/bluegreen-go/bluegreen/internal/outcome"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -77,7 +76,7 @@ type Health struct {
 	Awaited []string `json:"-"`
 }
 
-var stateOfDecision = map[decide.State]State{decide.Undecided: Undecided, decide.Different: Different, decide.Worse: Worse}
+var stateOfDecision = map[compare.State]State{compare.Undecided: Undecided, compare.Different: Different, compare.Worse: Worse}
 
 // severity orders the states of findings. All other states are below them.
 func severity(s State) int { return slices.Index([]State{Undecided, Different, Worse}, s) }
@@ -103,7 +102,7 @@ func newHealth(fleet *aggregate.Fleet, tests *compare.Result, d decide.Decision)
 	switch {
 	case len(h.Findings) > 0:
 		h.State = h.Findings[0].State
-		suspectsCode := h.State == Undecided && d.Findings[0].Cause != explain.Local
+		suspectsCode := h.State == Undecided && d.Findings[0].Cause != compare.Local
 		h.FailsPlainly = suspectsCode && tests.FailsPlainly(outcome.SlotOf(fleet.Now))
 	case h.Requests == 0 || len(h.Uncounted) > 0:
 		h.State = NoEvidence

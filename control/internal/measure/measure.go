@@ -28,9 +28,8 @@ func Measure(memory Memory, decided response.State, o Observation, now time.Time
 	}
 	m.compareColors()
 	m.addIfFound(finding.Excess, m.memory.Totals.Watched.Without(m.bystanders(), o.Counts).Excess(m.memory.reference(), o.Plan.Health()))
-	verdict, coverage := o.verdictFindings()
-	found := slices.Concat(m.found, m.memory.Episode.findings(now), verdict)
-	return m.memory, response.Input{Situation: o.Situation, Now: now, Findings: found, Coverage: coverage, Load: m.load()}
+	found := slices.Concat(m.found, m.memory.Episode.findings(now), o.verdictFindings())
+	return m.memory, response.Input{Situation: o.Situation, Now: now, Findings: found, Coverage: o.Coverage, Load: m.load()}
 }
 
 // readCompleteCounts does all that needs the reports of all processes. Nothing else changes the memory.

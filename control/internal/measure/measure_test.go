@@ -184,7 +184,9 @@ func TestHarmContinuesOrReplacesAnEpisode(t *testing.T) {
 
 func TestVerdictJoinsTheList(t *testing.T) {
 	r := newRelease(t, response.SecondColor)
-	r.seen.Verdict = &Verdict{Failure: "proof", Names: []string{"a", "b"}, Cause: "figures"}
+	r.seen.Verdict = finding.List{
+		{Kind: finding.Worse, Text: message.Text("proof")}, {Kind: finding.Suspect, Name: "a", Text: message.Text("figures")}, {Kind: finding.Suspect, Name: "b"},
+	}
 	found := r.serve(5, sdk.Neutral).Findings
 	if got := fmt.Sprint(found.On(finding.Worse, sdk.Green).Text, found.First(finding.Suspect).Text, found.Names()); got != "proof figures [a b]" {
 		t.Errorf("got %q", got)

@@ -1,13 +1,14 @@
 package monitor
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/finding"
 	"github.com/bluegreen-go/bluegreen/control/internal/measure"
 	"github.com/bluegreen-go/bluegreen/control/internal/response"
-	"github.com/bluegreen-go/bluegreen/control/internal/retest"
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -32,12 +33,11 @@ func newScript(t *testing.T, phase response.Phase, share response.Share) *script
 }
 
 // next returns the next action that is not [Stay], and the time until it. It gives up after ten minutes.
-func (s *script) next(v measure.Verdict) (a response.Action, took time.Duration) {
+func (s *script) next(v finding.List) (a response.Action, took time.Duration) {
 	for a.Kind == response.Stay && took < 10*time.Minute {
 		took += 5 * time.Second
 		s.now = s.now.Add(5 * time.Second)
-		v.ReportedUntil = s.now
-		s.seen.Verdict = &v
+		s.seen.Verdict, s.seen.Coverage = v, finding.Coverage{IsCompared: true, ReportedUntil: s.now}
 		s.state, a = Respond(s.state, s.seen, s.now)
 	}
 	if a.Kind == response.Store && s.state.Mode().HasOwnShare() {
@@ -47,12 +47,15 @@ func (s *script) next(v measure.Verdict) (a response.Action, took time.Duration)
 	return a, took
 }
 
-var suspicion = measure.Verdict{Names: []string{"order failures"}}
+var suspicion = finding.List{{Kind: finding.Suspect, Name: "order failures"}}
+
+func suspicionWith(kind finding.Kind, symptom finding.Symptom) finding.List {
+	return append(slices.Clone(suspicion), finding.Finding{Kind: kind, Symptom: symptom})
+}
 
 func TestSuspicionAtFullLoadSoonGetsEqualLoad(t *testing.T) {
-	plain := suspicion
-	plain.RetestPercent = retest.ForFailures
-	for name, verdicts := range map[string][]measure.Verdict{"too weak for a retest": {suspicion}, "unproven in the retest": {plain, suspicion}} {
+	plain := suspicionWith(finding.WorseThanEarlier, finding.Failures)
+	for name, verdicts := range map[string][]finding.List{"too weak for a retest": {suspicion}, "unproven in the retest": {plain, suspicion}} {
 		s := newScript(t, response.FullLoad, response.Share{Blue: 1})
 		var total time.Duration
 		for _, v := range verdicts {
@@ -69,14 +72,13 @@ func TestSuspicionAtFullLoadSoonGetsEqualLoad(t *testing.T) {
 }
 
 func TestFailuresThatReturnWithAShareGetNoSecondFallback(t *testing.T) {
-	failing := suspicion
-	failing.FailsPlainly = true
+	failing := suspicionWith(finding.FailsPlainly, finding.Failures)
 	s := newScript(t, response.Ramp, sdk.Both(1))
 	s.seen.Moment = response.Holding
 	for i, step := range []struct {
-		verdict measure.Verdict
+		verdict finding.List
 		want    response.Mode
-	}{{failing, response.FallingBack}, {measure.Verdict{}, response.Resuming}, {measure.Verdict{}, response.Following}, {failing, response.Following}} {
+	}{{failing, response.FallingBack}, {nil, response.Resuming}, {nil, response.Following}, {failing, response.Following}} {
 		if s.next(step.verdict); s.state.Mode() != step.want {
 			t.Fatalf("verdict %d: got the mode %q, want %q", i, s.state.Mode(), step.want)
 		}

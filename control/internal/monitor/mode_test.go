@@ -15,6 +15,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/internal/baseline"
 	"github.com/bluegreen-go/bluegreen/control/internal/finding"
 	"github.com/bluegreen-go/bluegreen/control/internal/measure"
+	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/control/internal/ramp"
 	"github.com/bluegreen-go/bluegreen/control/internal/response"
 	"github.com/bluegreen-go/bluegreen/control/internal/stats"
@@ -31,7 +32,7 @@ type scene struct {
 	phase   response.Phase
 	blue    int // percent of the requests
 	fails   sdk.PerColor[float64]
-	verdict measure.Verdict
+	verdict finding.List
 	moment  response.Moment
 	mode    response.ModeState // its share is in force
 	edit    func(*State, *measure.Observation)
@@ -70,8 +71,8 @@ func (sc scene) build(t *testing.T) (State, measure.Observation, time.Time) {
 			o.Step = step
 		}
 	}
-	if sc.verdict.ReportedUntil = f.Now; response.Table[sc.phase][response.Worse] != response.NoReaction {
-		o.Verdict = &sc.verdict
+	if response.Table[sc.phase][response.Worse] != response.NoReaction {
+		o.Verdict, o.Coverage = sc.verdict, finding.Coverage{IsCompared: true, ReportedUntil: f.Now}
 	}
 	mode := encodeMode(sc.mode)
 	mode.Share = o.Share
@@ -86,9 +87,9 @@ func (sc scene) build(t *testing.T) (State, measure.Observation, time.Time) {
 }
 
 var (
-	worse        = measure.Verdict{Failure: "worse", Service: "order"}
-	plainly      = measure.Verdict{Names: suspicion.Names, FailsPlainly: true}
-	bystander    = measure.Verdict{Bystanders: finding.List{{Kind: finding.BystanderAlone, Name: "search failures"}}}
+	worse        = finding.List{{Kind: finding.Worse, Service: "order", Evidence: stats.Certain, Text: message.Text("worse")}}
+	plainly      = suspicionWith(finding.FailsPlainly, finding.Failures)
+	bystander    = finding.List{{Kind: finding.BystanderAlone, Name: "search failures"}}
 	avoidance    = response.InAvoidance{Move: leaving(50)}
 	approach     = response.InApproach{}
 	fallback     = response.InFallback{Move: leaving(50)}
@@ -218,7 +219,7 @@ func TestTableHasAllTransitions(t *testing.T) {
 		sc := rapid.SampledFrom(transitions).Draw(r, "row").scene
 		rates := rapid.SampledFrom([]float64{0, 0.3, 1})
 		sc.fails = failing(rates.Draw(r, "blue"), rates.Draw(r, "green"))
-		sc.verdict = rapid.SampledFrom([]measure.Verdict{{}, suspicion, plainly, worse}).Draw(r, "verdict")
+		sc.verdict = rapid.SampledFrom([]finding.List{{}, suspicion, plainly, worse}).Draw(r, "verdict")
 		before, o, now := sc.build(t)
 		s, _ := Respond(before, o, now)
 		if name := arrow(sc.mode, s.Mode()); s.Mode() != before.Mode() && !known[name] {

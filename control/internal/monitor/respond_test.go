@@ -7,9 +7,9 @@ import (
 	"gopkg.in/yaml.v3"
 	"pgregory.net/rapid"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/finding"
 	"github.com/bluegreen-go/bluegreen/control/internal/measure"
 	"github.com/bluegreen-go/bluegreen/control/internal/response"
-	"github.com/bluegreen-go/bluegreen/control/internal/retest"
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/internal/test/property"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -25,14 +25,12 @@ func drawPlan(t *rapid.T) *plan.Plan {
 	return p
 }
 
-func drawVerdict(t *rapid.T, now time.Time) *measure.Verdict {
-	names := []string{"order failures"}
-	v := rapid.SampledFrom([]measure.Verdict{
-		{IsStepCleared: true}, {}, {Names: names}, {Names: names, FailsPlainly: true}, {Names: names, IsDifferent: true},
-		{Names: names, RetestPercent: retest.ForFailures}, {RetestPercent: retest.ForSlowness},
+func drawVerdict(t *rapid.T, now time.Time) (finding.List, finding.Coverage) {
+	v := rapid.SampledFrom([]finding.List{
+		nil, nil, suspicion, suspicionWith(finding.FailsPlainly, finding.Failures), suspicionWith(finding.Different, 0),
+		suspicionWith(finding.WorseThanEarlier, finding.Failures), {{Kind: finding.WorseThanEarlier, Symptom: finding.Slowness}},
 	}).Draw(t, "verdict")
-	v.ReportedUntil = now
-	return &v
+	return v, finding.Coverage{IsCompared: true, IsStepCleared: v == nil && rapid.Bool().Draw(t, "cleared"), ReportedUntil: now}
 }
 
 func storeAndLoad(t *rapid.T, s State) State {
@@ -57,8 +55,9 @@ func TestNewRunnerContinuesExactly(t *testing.T) {
 		for _, o.Step = range p.Steps() {
 			o.Phase, o.Since = response.PhaseOf(o.Step), now
 			for a := (response.Action{}); response.WaitsBefore(o.Step) && a.Kind != response.Proceed; {
-				if now, o.Verdict = now.Add(11*time.Second), nil; response.Table[o.Phase][response.Worse] != response.NoReaction {
-					o.Verdict = drawVerdict(t, now)
+				now, o.Verdict, o.Coverage = now.Add(11*time.Second), nil, finding.Coverage{}
+				if response.Table[o.Phase][response.Worse] != response.NoReaction {
+					o.Verdict, o.Coverage = drawVerdict(t, now)
 				}
 				_, other := Respond(stored, o, now)
 				if kept, a = Respond(kept, o, now); a != other {
@@ -91,7 +90,7 @@ func checkAction(t *rapid.T, s State, o measure.Observation, a response.Action) 
 		t.Fatalf("%s: the gate fails without proof: %s", o.Step, a.Event.Sentence())
 	case a.Kind == response.Proceed && s.Mode().HasOwnShare():
 		t.Fatalf("%s begins during %+v", o.Step, s.Current)
-	case advances && isShared && o.Verdict != nil && len(o.Verdict.Names) > 0:
+	case advances && isShared && o.Verdict.Has(finding.Suspect):
 		t.Fatalf("%s: the share rises during a suspicion", o.Step)
 	case s.Attempts.Fallbacks > 2, s.Attempts.Comparisons > 2:
 		t.Fatalf("got %+v", s.Attempts)

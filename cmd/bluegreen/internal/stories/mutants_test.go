@@ -64,7 +64,7 @@ var mutants = []mutant{
 	{
 		name: "the verdict finds nothing",
 		insertions: []insertion{
-			{"control/gate/internal/decide/table.go", "applyTable", "return Finding{Explained: e}"},
+			{"control/gate/internal/decide/table.go", "applyTable", "return compare.Ignored, 0"},
 			{"control/internal/baseline/harm.go", "Compare", "return nil"},
 			{"control/internal/baseline/sums.go", "Excess", "return strongest"},
 		},

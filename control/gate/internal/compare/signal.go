@@ -86,9 +86,11 @@ func figuresOf(k aggregate.Key, is, was stats.Counts) Figures {
 	return Figures{Service: k.Service, Operation: k.Operation, Unit: UnitByKind[k.Kind], New: is, Old: was}
 }
 
-// Signal is one difference between the colours. It says neither what has caused it, nor what follows from it.
+// Signal is one difference between the colours, through all stages of the verdict. This stage says neither what has
+// caused it, nor what follows from it.
 type Signal struct {
 	Figures
+	Judgement
 	Measure, Result string // "": failures, crashes, or requests above the limit
 	Name            string // identifies the signal while its figures change
 	Level           Level

@@ -5,47 +5,37 @@ package decide
 import (
 	"github.com/bluegreen-go/bluegreen/control/gate/internal/aggregate"
 	"github.com/bluegreen-go/bluegreen/control/gate/internal/compare"
-	"github.com/bluegreen-go/bluegreen/control/gate/internal/explain"
 	"github.com/bluegreen-go/bluegreen/control/internal/retest"
 )
-
-// Finding is a signal with its state.
-type Finding struct {
-	explain.Explained
-	State      State
-	IsPassedOn bool // the service calls another one with the same fault
-
-	retestPercent int
-}
 
 // Decision is the result of [Decide].
 type Decision struct {
 	// State is the most severe state of the findings, if there are any.
-	State State
+	State compare.State
 	// Findings has those with that state, their causes and their effects, with the cause first.
-	Findings []Finding
-	Notes    []Finding
+	Findings []compare.Signal
+	Notes    []compare.Signal
 	// RetestPercent, if it is above 0, is the share that the old code needs.
 	RetestPercent int
 }
 
-// Decide returns the decision on all signals. hasRunner says whether the old code can get a share again.
-func Decide(fleet *aggregate.Fleet, signals []explain.Explained, hasRunner bool) Decision {
-	d := Decision{State: Undecided}
-	var all, candidates, brakes []Finding
-	for _, s := range signals {
-		f := applyTable(s, hasRunner)
-		if f.retestPercent > 0 && d.RetestPercent != retest.ForFailures {
-			d.RetestPercent = f.retestPercent
+// Decide sets the state of each signal, and returns the decision on all. hasRunner says whether the old code can get a share again.
+func Decide(fleet *aggregate.Fleet, all []compare.Signal, hasRunner bool) Decision {
+	d := Decision{State: compare.Undecided}
+	var candidates, brakes []compare.Signal
+	for i := range all {
+		state, retestPercent := applyTable(&all[i], hasRunner)
+		if retestPercent > 0 && d.RetestPercent != retest.ForFailures {
+			d.RetestPercent = retestPercent
 		}
-		all, d.State = append(all, f), max(d.State, f.State)
+		all[i].State, d.State = state, max(d.State, state)
 	}
 	for _, f := range mergeDuplicates(all) {
 		switch {
 		case f.Measure == compare.Brake:
 			brakes = append(brakes, f)
-		case f.State == Ignored && f.Consent != explain.Undeclared:
-		case f.State != Note:
+		case f.State == compare.Ignored && f.Consent != compare.Undeclared:
+		case f.State != compare.Note:
 			candidates = append(candidates, f)
 		case fleet.Channel.Has(f.Service):
 			d.Notes = append(d.Notes, f)
@@ -54,7 +44,7 @@ func Decide(fleet *aggregate.Fleet, signals []explain.Explained, hasRunner bool)
 	d.Findings = blame{fleet, d.State}.orderByCause(candidates)
 	isFaultKnown := len(d.Findings) > 0 // a brake is only its effect then
 	for _, f := range brakes {
-		if isFaultKnown || f.State == Note {
+		if isFaultKnown || f.State == compare.Note {
 			d.Notes = append(d.Notes, f)
 		} else {
 			d.Findings = append(d.Findings, f)

@@ -2,25 +2,7 @@ package decide
 
 import (
 	"github.com/bluegreen-go/bluegreen/control/gate/internal/compare"
-	"github.com/bluegreen-go/bluegreen/control/gate/internal/explain"
 	"github.com/bluegreen-go/bluegreen/control/internal/retest"
-)
-
-// State is the weight of a finding in the verdict.
-type State int
-
-// The states, in ascending order.
-const (
-	// Ignored appears only as the cause or the effect of another finding.
-	Ignored State = iota
-	// Note is shown and stops nothing.
-	Note
-	// Undecided holds the share.
-	Undecided
-	// Different needs an operator's decision.
-	Different
-	// Worse convicts the new code.
-	Worse
 )
 
 // basis is what a signal was compared with. The values are bits.
@@ -36,12 +18,12 @@ const (
 type rule struct {
 	from    compare.Level // this level or a higher one
 	harm    compare.Harm
-	cause   explain.Cause
-	consent explain.Consent
+	cause   compare.Cause
+	consent compare.Consent
 	basis   basis
-	origin  explain.Origin
+	origin  compare.Origin
 
-	state         State
+	state         compare.State
 	retestPercent int
 }
 
@@ -51,57 +33,57 @@ const (
 	past  = retestablePast | otherPast
 )
 
-// table gives each signal its state. The first row that matches applies. A weak signal matches none, and is [Ignored].
+// table gives each signal its state. The first row that matches applies. A weak signal matches none, and is [compare.Ignored].
 var table = []rule{
 	// A bystander never convicts the code. The later rows ask about a difference that only the new colour has.
-	{from: compare.Suspect, origin: explain.Bystander, consent: explain.Accepted | explain.Intended, state: Note},
-	{from: compare.Suspect, origin: explain.Bystander, basis: past, harm: mild, state: Note},
-	{from: compare.Proven, origin: explain.Bystander, harm: fault, cause: explain.Code, state: Different},
+	{from: compare.Suspect, origin: compare.Bystander, consent: compare.Accepted | compare.Intended, state: compare.Note},
+	{from: compare.Suspect, origin: compare.Bystander, basis: past, harm: mild, state: compare.Note},
+	{from: compare.Proven, origin: compare.Bystander, harm: fault, cause: compare.Code, state: compare.Different},
 
 	// Only a proven fault without another cause convicts the code.
-	{from: compare.Proven, harm: fault, cause: explain.Code, consent: explain.Undeclared | explain.Accepted, state: Worse},
+	{from: compare.Proven, harm: fault, cause: compare.Code, consent: compare.Undeclared | compare.Accepted, state: compare.Worse},
 
 	// Declared and harmless differences stop nothing.
-	{from: compare.Suspect, consent: explain.Accepted | explain.Intended, state: Note},
-	{from: compare.Suspect, harm: compare.Growth | compare.Masked | compare.Unrelated, state: Note},
+	{from: compare.Suspect, consent: compare.Accepted | compare.Intended, state: compare.Note},
+	{from: compare.Suspect, harm: compare.Growth | compare.Masked | compare.Unrelated, state: compare.Note},
 
 	// A few hosts or users are the cause. A retest would add nothing.
-	{from: compare.Suspect, cause: explain.Local, harm: mild, state: Note},
-	{from: compare.Likely, cause: explain.Local, state: Different},
-	{from: compare.Suspect, cause: explain.Local, state: Undecided},
+	{from: compare.Suspect, cause: compare.Local, harm: mild, state: compare.Note},
+	{from: compare.Likely, cause: compare.Local, state: compare.Different},
+	{from: compare.Suspect, cause: compare.Local, state: compare.Undecided},
 
 	// Against the past, an outage or a busy machine looks like a fault. A retest compares the same seconds.
-	{from: compare.Likely, basis: retestablePast, harm: mild, state: Note, retestPercent: retest.ForSlowness},
-	{from: compare.Suspect, basis: past, harm: mild, state: Note},
-	{from: compare.Plain, basis: retestablePast, state: Undecided, retestPercent: retest.ForFailures},
+	{from: compare.Likely, basis: retestablePast, harm: mild, state: compare.Note, retestPercent: retest.ForSlowness},
+	{from: compare.Suspect, basis: past, harm: mild, state: compare.Note},
+	{from: compare.Plain, basis: retestablePast, state: compare.Undecided, retestPercent: retest.ForFailures},
 
 	// More requests will show whether hosts or users are the cause.
-	{from: compare.Suspect, cause: explain.Possible, state: Undecided},
+	{from: compare.Suspect, cause: compare.Possible, state: compare.Undecided},
 
 	// The difference is real, and more requests will not convict the code.
-	{from: compare.Likely, basis: otherPast, state: Different},
-	{from: compare.Proven, state: Different},
+	{from: compare.Likely, basis: otherPast, state: compare.Different},
+	{from: compare.Proven, state: compare.Different},
 
-	{from: compare.Suspect, state: Undecided},
+	{from: compare.Suspect, state: compare.Undecided},
 }
 
-// applyTable returns the finding of a signal.
-func applyTable(e explain.Explained, hasRunner bool) Finding {
+// applyTable returns the state of a signal, and the share that the old code needs to test it.
+func applyTable(s *compare.Signal, hasRunner bool) (state compare.State, retestPercent int) {
 	b := otherPast
-	if !e.IsAgainstPast {
+	if !s.IsAgainstPast {
 		b = present
-	} else if hasRunner && e.FollowsShare {
+	} else if hasRunner && s.FollowsShare {
 		b = retestablePast
 	}
 	for _, r := range table {
-		if r.matches(&e, b) {
-			return Finding{Explained: e, State: r.state, retestPercent: r.retestPercent}
+		if r.matches(s, b) {
+			return r.state, r.retestPercent
 		}
 	}
-	return Finding{Explained: e}
+	return compare.Ignored, 0
 }
 
-func (r rule) matches(e *explain.Explained, b basis) bool {
+func (r rule) matches(e *compare.Signal, b basis) bool {
 	return e.Level >= r.from &&
 		allows(r.harm, e.Harm) &&
 		allows(r.cause, e.Cause) &&

@@ -7,34 +7,23 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/internal/stats"
 )
 
-// Origin says whether a signal can come from the changes of the release by calls or messages. The values are bits.
-type Origin int
-
-// The origins.
-const (
-	// Release means that the service has changed, or may be connected with one that has.
-	Release Origin = 1 << iota
-	// Bystander means that the service is a bystander, or only passes the fault of one on.
-	Bystander
-)
-
-// MarkBystanders sets the origin of the signals that come from a bystander. A caller's signal gets the name of
+// markBystanders sets the origin of the signals that come from a bystander. A caller's signal gets the name of
 // its cause, so that one decision covers both.
-func (x *Explainer) MarkBystanders(all []Explained) {
-	var causes []Explained
+func (x *Explainer) markBystanders(all []compare.Signal) {
+	var causes []compare.Signal
 	for i := range all {
 		if e := &all[i]; x.Fleet.Service(e.Service).IsBystander && e.Measure != compare.Untried { // the plan requires that work
-			e.Origin = Bystander
+			e.Origin = compare.Bystander
 			causes = append(causes, *e)
 		}
 	}
 	for i := range all {
 		e := &all[i]
-		if e.Origin == Bystander || x.Fleet.Service(e.Service).IsChanged {
+		if e.Origin == compare.Bystander || x.Fleet.Service(e.Service).IsChanged {
 			continue
 		}
-		if k := slices.IndexFunc(causes, func(cause Explained) bool { return x.passesOn(&e.Signal, &cause.Signal) }); k >= 0 {
-			e.Origin, e.Name = Bystander, causes[k].Name
+		if k := slices.IndexFunc(causes, func(cause compare.Signal) bool { return x.passesOn(e, &cause) }); k >= 0 {
+			e.Origin, e.Name = compare.Bystander, causes[k].Name
 			e.Consent = max(e.Consent, causes[k].Consent)
 		}
 	}

@@ -12,45 +12,6 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/gate/internal/compare"
 )
 
-// Cause says how far hosts or users explain a signal. The values are bits, so that a rule can name several.
-type Cause int
-
-// The causes.
-const (
-	// Code means that no other cause is known.
-	Code Cause = 1 << iota
-	// Partial means that a called service has sick hosts, but the caller fails more than they explain.
-	Partial
-	// Possible means that a few hosts or users stand out, which may be chance.
-	Possible
-	// Local means that the new code is not worse without a few hosts or users.
-	Local
-)
-
-// Consent says whether a difference is declared. The values are bits.
-type Consent int
-
-// The kinds of consent.
-const (
-	// Undeclared means that neither the plan nor an operator knows the difference.
-	Undeclared Consent = 1 << iota
-	// Accepted holds until the code is proven worse.
-	Accepted
-	// Intended holds even then.
-	Intended
-)
-
-// Explained is a signal with its explanation. With a [Local] cause, the name is that of the cause, so that one decision
-// covers all of its effects.
-type Explained struct {
-	compare.Signal
-	Cause   Cause
-	Consent Consent
-	Origin  Origin
-	Hosts   []string // of a local cause, sorted
-	Users   int      // of a local cause
-}
-
 // Explainer explains the signals of one verdict.
 type Explainer struct {
 	Fleet  *aggregate.Fleet
@@ -66,24 +27,30 @@ type outliers struct {
 	users     int
 	bad       int64 // the requests that they explain
 	isCertain bool  // false: chance may have put the bad requests there
-	isPartial bool  // see [Partial]
+	isPartial bool  // see [compare.Partial]
 }
 
-// Explain returns a signal with its explanation.
-func (x *Explainer) Explain(s compare.Signal) Explained {
-	e := Explained{Signal: s, Cause: Code, Origin: Release}
-	switch o := x.findOutliers(&s); {
-	case o.isCertain && o.users > 0:
-		e.Cause, e.Name, e.Users = Local, "few users", o.users
-	case o.isCertain:
-		e.Cause, e.Name, e.Hosts = Local, o.service+" hosts", o.hosts
-	case o.bad > 0:
-		e.Cause = Possible
-	case o.isPartial:
-		e.Cause = Partial
+// Explain sets the cause, the consent and the origin of each signal.
+func (x *Explainer) Explain(all []compare.Signal) {
+	for i := range all {
+		x.explain(&all[i])
 	}
-	e.Consent = x.consentTo(&e.Signal)
-	return e
+	x.markBystanders(all)
+}
+
+func (x *Explainer) explain(s *compare.Signal) {
+	s.Cause, s.Origin = compare.Code, compare.Release
+	switch o := x.findOutliers(s); {
+	case o.isCertain && o.users > 0:
+		s.Cause, s.Name, s.Users = compare.Local, "few users", o.users
+	case o.isCertain:
+		s.Cause, s.Name, s.Hosts = compare.Local, o.service+" hosts", o.hosts
+	case o.bad > 0:
+		s.Cause = compare.Possible
+	case o.isPartial:
+		s.Cause = compare.Partial
+	}
+	s.Consent = x.consentTo(s)
 }
 
 func (x *Explainer) findOutliers(s *compare.Signal) outliers {
@@ -99,16 +66,16 @@ func (x *Explainer) findOutliers(s *compare.Signal) outliers {
 	return outliers{}
 }
 
-func (x *Explainer) consentTo(s *compare.Signal) Consent {
+func (x *Explainer) consentTo(s *compare.Signal) compare.Consent {
 	isExpected := slices.ContainsFunc(x.Expected, func(name string) bool { return x.covers(name, s) })
 	needsTolerance := s.Measure == "" || s.Measure == compare.Duration // nothing else excuses proven failures and slowness
 	switch {
 	case isExpected && !needsTolerance:
-		return Intended
+		return compare.Intended
 	case isExpected || slices.Contains(x.Accepted, s.Name):
-		return Accepted
+		return compare.Accepted
 	}
-	return Undeclared
+	return compare.Undeclared
 }
 
 // covers reports whether a name in the plan declares a signal. A declared answer also covers the sum of the service's

@@ -13,6 +13,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/gate"
 	"github.com/bluegreen-go/bluegreen/control/internal/baseline"
 	"github.com/bluegreen-go/bluegreen/control/internal/counts"
+	"github.com/bluegreen-go/bluegreen/control/internal/finding"
 	"github.com/bluegreen-go/bluegreen/control/internal/measure"
 	"github.com/bluegreen-go/bluegreen/control/internal/monitor"
 	"github.com/bluegreen-go/bluegreen/control/internal/response"
@@ -74,8 +75,9 @@ type Fleet struct {
 	AwaitsReports bool
 	// Faults lists services that are down and processes with a wrong version, in a tick that has updated the roster.
 	Faults []store.Blocker
-	// Verdict is nil while the colours are not compared.
-	Verdict *measure.Verdict
+	// Verdict and Coverage are the fields of [measure.Observation].
+	Verdict  finding.List
+	Coverage finding.Coverage
 }
 
 // Memory is what the checks keep between two snapshots.
@@ -138,10 +140,10 @@ func health(s *Snapshot, m *Memory) Result {
 		return Result{}
 	}
 	cause, _ := rec.ReasonAgainstRollback()
-	o := measure.Observation{Reports: f.Reports, Verdict: f.Verdict}
+	o := measure.Observation{Reports: f.Reports, Verdict: f.Verdict, Coverage: f.Coverage}
 	o.Situation = response.Situation{
 		Plan: rec.ParsedPlan(), Step: rec.Step(), Phase: response.Unwatched, Moment: s.Moment, Since: rec.Since, Patience: g.Patience,
-		IsOverridden: rec.IsOverridden(g.Name) && f.Verdict == nil, HasPublishFailed: m.HasPublishFailed,
+		IsOverridden: rec.IsOverridden(g.Name) && !f.Coverage.IsCompared, HasPublishFailed: m.HasPublishFailed,
 		Share: f.Rules.Share, PublishedAt: f.PublishedAt, IsByHand: f.Rules.Release.ByHand,
 		CanRestore: rec.CanRestore(), IsDeploying: rec.IsDeploying(s.Now), HasOldCodeFailed: cause == response.OldCode,
 	}

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/control/internal/measure"
+	"github.com/bluegreen-go/bluegreen/control/internal/finding"
 	"github.com/bluegreen-go/bluegreen/control/internal/response"
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/control/run/internal/clock"
@@ -32,7 +32,8 @@ func inRamp(t *testing.T, status record.Status) *record.Record {
 }
 
 func TestFirstAcceptedInputDecides(t *testing.T) {
-	worse := &measure.Verdict{Failure: "worse"}
+	worse := finding.List{{Kind: finding.Worse}}
+	different := finding.List{{Kind: finding.Different}, {Kind: finding.Suspect, Name: "order 404"}}
 	down := func(c sdk.Color) []store.Blocker {
 		return []store.Blocker{{Kind: store.Down, Service: "order", Color: c}}
 	}
@@ -43,18 +44,19 @@ func TestFirstAcceptedInputDecides(t *testing.T) {
 		fleet     Fleet
 		want      record.Input
 	}{
-		"all is well":                     {record.Holding, false, Fleet{Verdict: &measure.Verdict{}}, ""},
+		"all is well":                     {record.Holding, false, Fleet{Verdict: finding.List{}}, ""},
 		"an operator was faster":          {record.Holding, true, Fleet{Verdict: worse}, record.Reload},
 		"a verdict comes before a fault":  {record.Holding, false, Fleet{Verdict: worse, Faults: down(sdk.Green)}, record.GateBad},
 		"a verdict in a pause":            {record.Paused, false, Fleet{Verdict: worse}, record.GateBad},
 		"a verdict after the abort":       {record.Aborted, false, Fleet{Verdict: worse}, ""},
-		"a difference":                    {record.Holding, false, Fleet{Verdict: &measure.Verdict{IsDifferent: true, Names: []string{"order 404"}}}, record.Ask},
+		"a difference":                    {record.Holding, false, Fleet{Verdict: different}, record.Ask},
 		"the old code is down":            {record.Holding, false, Fleet{Faults: down(sdk.Green)}, record.Fail},
 		"the gate judges dead new code":   {record.Holding, false, Fleet{Faults: down(sdk.Blue)}, ""},
 		"reports are briefly unreadable":  {record.Running, false, Fleet{Reading: unreadable, UnreadableFor: time.Minute}, ""},
 		"reports are unreadable for long": {record.Running, false, Fleet{Reading: unreadable, UnreadableFor: clock.OutageTimeout}, record.Fail},
 	} {
 		rec := inRamp(t, tt.status)
+		tt.fleet.Coverage.IsCompared = tt.fleet.Verdict != nil
 		tt.fleet.Rules = &sdk.Channel{State: sdk.Active, Share: sdk.Both(1)}
 		s := &Snapshot{Record: rec, Moment: rec.Moment(), Now: time.Unix(1e9, 0), IsChanged: tt.isChanged, Fleet: &tt.fleet}
 		if tt.status == record.Running {

@@ -6,13 +6,12 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"slices"
 	"sync/atomic"
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/gate"
 	"github.com/bluegreen-go/bluegreen/control/internal/counts"
-	"github.com/bluegreen-go/bluegreen/control/internal/measure"
+	"github.com/bluegreen-go/bluegreen/control/internal/finding"
 	"github.com/bluegreen-go/bluegreen/control/internal/monitor"
 	"github.com/bluegreen-go/bluegreen/control/internal/response"
 	"github.com/bluegreen-go/bluegreen/control/plan"
@@ -229,14 +228,14 @@ type comparingGate struct {
 	answer    *gate.Answer
 }
 
-// compareColors checks the gates that are due, and sets the sum of their answers.
+// compareColors checks the gates that are due, up to the first one that has failed. It sets the sum of their answers.
 func (o *Observer) compareColors(ctx context.Context, f *checks.Fleet, state monitor.State) {
 	if len(o.comparing) == 0 {
 		return
 	}
-	reading := f.Reading
-	v := &measure.Verdict{ReportedUntil: time.Now(), IsStepCleared: true}
-	f.Verdict = v
+	reading, c := f.Reading, &f.Coverage
+	*c = finding.Coverage{IsCompared: true, IsStepCleared: true, ReportedUntil: time.Now()}
+	var verdicts []*gate.Health
 	for _, g := range o.comparing {
 		if o.checkIfDue(ctx, g, reading, state) != nil {
 			return
@@ -244,39 +243,24 @@ func (o *Observer) compareColors(ctx context.Context, f *checks.Fleet, state mon
 		a := *g.answer
 		if a.Verdict == gate.NoAnswer {
 			f.Unreadable = errors.New(a.Text)
-			v.ReportedUntil = time.Time{}
+			c.ReportedUntil = time.Time{}
 		}
 		if g.failures > g.Bear {
-			if a.Health != nil && len(a.Health.Findings) > 0 {
-				v.Service = a.Health.Findings[0].Service
-			}
-			v.Failure = (&gates.GateError{Gate: g.Name, Failures: g.failures, Answer: a}).Error()
+			f.Verdict = append(findingsOf(verdicts, state.Relations.Bystanders), failureOf(g))
 			o.verdict = a
 			return
 		}
-		v.IsPending = v.IsPending || a.Verdict != gate.Passes
-		if a.Health != nil {
-			addHealth(v, a.Health)
-			addBystanders(v, a.Health, state.Relations.Bystanders)
+		c.IsPending = c.IsPending || a.Verdict != gate.Passes
+		if h := a.Health; h != nil {
+			verdicts = append(verdicts, h)
+			c.IsStepCleared = c.IsStepCleared && h.IsStepCleared
+			if h.ReportedUntil.Before(c.ReportedUntil) {
+				c.ReportedUntil = h.ReportedUntil
+			}
 		}
 	}
-	o.hasEvidence.Store(!v.IsPending)
-}
-
-func addHealth(v *measure.Verdict, h *gate.Health) {
-	v.IsDifferent = v.IsDifferent || h.State == gate.Different
-	v.FailsPlainly = v.FailsPlainly || h.FailsPlainly
-	v.IsStepCleared = v.IsStepCleared && h.IsStepCleared
-	v.RetestPercent = cmp.Or(v.RetestPercent, h.RetestPercent)
-	if h.ReportedUntil.Before(v.ReportedUntil) {
-		v.ReportedUntil = h.ReportedUntil
-	}
-	for _, f := range h.Findings {
-		if !slices.Contains(v.Names, f.Name) {
-			v.Names = append(v.Names, f.Name)
-			v.Cause = cmp.Or(v.Cause, f.String())
-		}
-	}
+	f.Verdict = findingsOf(verdicts, state.Relations.Bystanders)
+	o.hasEvidence.Store(!c.IsPending)
 }
 
 // checkIfDue checks a gate. It reports only a new verdict, state or suspicion: the figures in the text change with

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/gate"
+	"github.com/bluegreen-go/bluegreen/control/internal/finding"
 	"github.com/bluegreen-go/bluegreen/control/internal/monitor"
 	"github.com/bluegreen-go/bluegreen/control/internal/response"
 	"github.com/bluegreen-go/bluegreen/control/plan"
@@ -61,7 +62,7 @@ func TestSnapshotsFollowTheAnswersOfTheGate(t *testing.T) {
 		} {
 			answer = want.answer
 			f := o.Next(t.Context(), monitor.State{}).Fleet
-			if isHeld := o.HoldEnd().After(time.Now()); (f.Verdict.Failure != "") != want.hasFailed || (f.Unreadable != nil) != want.isUnreadable || isHeld != want.isHeld {
+			if isHeld := o.HoldEnd().After(time.Now()); f.Verdict.Has(finding.Worse) != want.hasFailed || (f.Unreadable != nil) != want.isUnreadable || isHeld != want.isHeld {
 				t.Errorf("answer %d: got %+v, %v, held: %v; want %+v", i, f.Verdict, f.Unreadable, isHeld, want)
 			}
 		}
