@@ -12,7 +12,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/plan"
 )
 
-// State is the memory of both halves. A release stores it with each change.
+// State is the memory of both halves. A release stores it with each change. The tests fail for a field that
+// [State.Stored] or [State.WithMeasurementsOf] does not know.
 type State struct {
 	measure.Memory
 	response.State
