@@ -160,6 +160,20 @@ func (s *session) execute(ctx context.Context, work steps.Work) steps.Result {
 
 // runTask is the loop of the runner. It checks each snapshot until the operation of the task ends, or a check ends
 // the task. It returns after the operation has returned.
+//
+// A release is a series of passes, one for each state of its record:
+//
+//  1. [Runner.Run] loads the record. Its state names the step, such as "give blue 10 % of the traffic".
+//  2. Package steps lists the tasks of that state. Most have an operation, which publishes rules, deploys or waits. It
+//     runs in a goroutine, so the new code is watched during each of them.
+//  3. Package observe reads a snapshot: the rules, and the reports of all processes as one table of counts. While both
+//     versions serve, the gate health compares them. That is the canary analysis, and its results are findings.
+//  4. Package checks asks the monitor. It adds the findings against the baseline, and decides: wait, shift traffic, ask an
+//     operator or abort. Without an input, the loop returns to 3.
+//  5. The first input, from a check or from the end of the last task, cancels the operation. [session.storeResult]
+//     stores it with a compare-and-swap, and the state machine of package record computes the next state.
+//
+// Only the next pass acts on that input. So a runner may die at any point, and another one continues from the record.
 func (s *session) runTask(ctx context.Context, task steps.Task) steps.Result {
 	var operation sync.WaitGroup
 	defer operation.Wait()

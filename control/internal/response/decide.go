@@ -11,6 +11,8 @@ import (
 func Decide(s State, in Input) (State, Action) {
 	d := &decider{Input: &in, state: s}
 	d.record()
+	// A snapshot has one action. Moving users comes before telling people, and harm by the release before that of
+	// bystanders. A message that has to wait follows with a later snapshot.
 	a := d.decide()
 	if a.Kind == Stay && in.Phase != Unwatched {
 		a = d.escalateHarm()
@@ -27,10 +29,10 @@ func (d *decider) record() {
 	case d.IsUnreadable, d.Phase == Unwatched:
 		return
 	case d.IsBeforeDrain(d.state):
-		d.state.Carried = 0.5
+		d.state.Carried = 0.5 // each half carries half of the traffic; any more is untested
 		return
 	case d.Phase == FirstDeployment:
-		d.state.Attempts = Attempts{}
+		d.state.Attempts = Attempts{} // the code may be other code than before an abort, and gets all attempts again
 	}
 	if d.ExcusesHarm(d.state) { // the episode ends, so any further harm is news
 		d.state.Told.Episode = time.Time{}
@@ -44,17 +46,22 @@ func (d *decider) record() {
 
 // decide applies the rules in their order, up to the first action.
 func (d *decider) decide() Action {
+	// The runner's own move is judged first. If that move harms users, the table would blame the code or the load for
+	// it, and add a second move to the first.
 	if m, isMoving := d.state.Current.(moving); isMoving {
 		if a := m.move().judge(d); a.Kind != Stay {
 			return a
 		}
 	}
+	// Lost runs have a known cause, a closed gate. The table would move traffic to look for another one.
 	if a := d.reactToLostRuns(); a.Kind != Stay {
 		return a
 	}
+	// The table comes before the mode, so that proof of bad code ends a fallback or an experiment at once.
 	if a := d.applyTable(); a.Kind != Stay {
 		return a
 	}
+	// A mode that answers a finding must end before the plan advances, because the next step would replace its share.
 	switch m := d.state.Current.(type) {
 	case InFallback:
 		return m.next(d)
@@ -84,6 +91,9 @@ func (d *decider) applyTable() Action {
 	case Sparing, Stopping: // an operator decides next
 		return Action{}
 	}
+	// An overload comes first: it looks like bad code, and an abort would send all traffic to one half again. Then come the
+	// comparisons of the colours, from proof down to suspicion. The baseline comes last, because it cannot tell bad code
+	// from an outage.
 	for c := Overloaded; c <= BystanderSuffers; c++ {
 		if !d.has(c) {
 			continue

@@ -1,6 +1,7 @@
 // Package record is the stored release and all decisions that follow from it. It does no I/O and reads no clock.
 //
-//   - machine.go defines the legal inputs and the next state; ../../states.md shows them.
+//   - state.go has the state and the inputs. machine.go defines the legal inputs and the next state;
+//     ../../states.md shows them.
 //   - route.go names the lists of steps, and events.go gives each change its kind and its cause.
 //   - record.go applies a change, and stored.go reads and writes the text of the document.
 //     envelope.go keeps a plan with versions from earlier runners.

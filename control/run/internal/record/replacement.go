@@ -14,12 +14,15 @@ import (
 // drained or closest to it.
 func (r *Record) TakeOver(last *Record, ch *sdk.Channel) {
 	first := r.First()
+	// The colour with the higher stage serves users. Beginning with it would first move them to a colour that is
+	// drained, aborted or half deployed.
 	if ch.Stage.Of(first.Other()) < ch.Stage.Of(first) {
 		first = first.Other()
 	}
 	r.Replaces = &Replaced{Release: last.Release(), First: first}
 	r.State.Deployed = true // that colour may have the code of the replaced release
 	r.setPlan(r.plan)
+	// The halves no longer serve equally, so this release can repeat neither the baseline nor the load test.
 	r.watch.Baseline = last.watch.Baseline
 	r.watch.Carried = last.watch.Carried
 	r.watch.Tally.Until = last.watch.Tally.Until // the reports still have some requests of the replaced release
@@ -37,9 +40,10 @@ func (r *Record) inheritCode(last *Record, ch *sdk.Channel) {
 		was := last.machine.interruptDeployment(last.Code, last.State).Of(color)
 		code := ColorCode{Runs: OldCode, Wants: OldCode, Unknown: was.Unknown, IsInterrupted: was.IsInterrupted}
 		if color == r.First() {
-			code.IsRejected = was.IsRejected
+			code.IsRejected = was.IsRejected // a fix must not wait for the processes that it replaces
 			if was.Runs != kept.Runs || was.Runs == UnknownCode {
 				code.Runs = UnknownCode
+				// A service that only the replaced plan has changed must not keep that code: no gate would judge it.
 				deployed := slices.Concat(last.DeployedServices(ch), last.plan.Add)
 				code.Unknown = append(Without(deployed, was.Unknown), was.Unknown...)
 			}
@@ -56,7 +60,7 @@ func (r *Record) InheritVersions(last *Record) {
 	for _, service := range last.KnownServices() {
 		r.inheritChange(last, service)
 	}
-	r.inheritEvidence(last)
+	r.inheritEvidence(last) // it compares the changes of both releases, so it follows inheritChange
 	r.train.FollowsNoDeployment = !last.State.Deployed || last.hasNoAcceptedDeployment()
 	first := r.First()
 	if r.Code.Of(first).IsInterrupted {
@@ -87,6 +91,7 @@ func (r *Record) inheritChange(last *Record, service string) {
 		r.Facts.Before[service] = listed
 		r.train.Patched[service] = serving
 	case c.IsChanged && isReplacedByHand:
+		// This comes before the next cases, which would send a service that leaves the plan back behind its team's patch.
 		r.train.Replaced[service] = versionPair{serving, c.To}
 	case c.IsChanged && wasChanged && c.To == original && last.ListsVersions():
 		// The service has only returned to its first version. A pair of equal versions would stand for a script that
