@@ -343,18 +343,21 @@ func TestDeadServiceIsMendedOnlyByAnotherVersion(t *testing.T) {
 	}
 }
 
-func TestNextReleaseKnowsHowLongADeploymentTakes(t *testing.T) {
+func TestSlowDeploymentBlamesNoServiceAndIsRemembered(t *testing.T) {
 	withTrain(t, func(t *testing.T, w *train) {
-		const slow = 90 * time.Second
-		if _, err := w.newRunner().Begin(t.Context(), versionsPlan("r1", "order: v2, payment: v2")); err != nil {
+		const slow = 3 * 90 * time.Second
+		if _, err := w.newRunner().Begin(t.Context(), versionsPlan("r1", "order: v2, payment: v2, search: v2")); err != nil {
 			t.Fatal(err)
 		}
 		var log strings.Builder
 		first := w.runExpectingStatus(Waiting, WithEventObserver(func(e timeline.Event) { fmt.Fprintln(&log, e) }), WithDeployer(deployFunc(func(d Deployment) error {
-			time.Sleep(slow)
-			return w.Deploy(t.Context(), d)
+			for _, service := range []string{"search", "payment", "order"} {
+				time.Sleep(slow / 3)
+				w.restart(service, d.Color, d.Versions[service])
+			}
+			return nil
 		})))
-		if got := log.String(); !strings.Contains(got, "not started on blue yet: order, payment") || strings.Contains(got, "to continue without") {
+		if got := log.String(); !strings.Contains(got, "not started on blue yet: order\n") || strings.Contains(got, "to continue without") {
 			t.Errorf("got\n%s\nwant the late services, and no advice to drop one", got)
 		}
 		next, err := w.newRunner().Replace(t.Context(), versionsPlan("r1", "order: v3"), "")

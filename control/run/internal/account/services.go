@@ -42,7 +42,7 @@ func (a *account) services(health *gate.Health, users timeline.Users) (table tim
 		rec.RecordPatches(a.Status)
 		late = lateServices(&rec, a.Reports)
 	}
-	blamesLate := areOverdue(&rec, late, a.Now)
+	blamesLate := isOverdue(&rec, late, a.Reports, a.Now)
 	results := rec.Results(health)
 	// Two colours that fail alike pass their comparison, and a rollback or a witness outdates good news.
 	hasNoVerdict := health == nil && rec.LastVerdict() == ""
@@ -157,17 +157,22 @@ func lateServices(rec *record.Record, reports []sdk.Report) (late []string) {
 	})
 }
 
-// minOverdue is the least time after which a service that has not started counts as the cause of a wait.
+// minOverdue is how long the last service of a deployment may start after the others.
 const minOverdue = 2 * time.Minute
 
-// areOverdue reports whether the late services of a deployment are more than slow: the others have started, and the
-// deployment has failed or takes twice as long as usual. If all are late, the cause is in none of them.
-func areOverdue(rec *record.Record, late []string, now time.Time) bool {
-	hasOtherStarted := slices.ContainsFunc(rec.KnownServices(), func(service string) bool {
-		return rec.AwaitsStartOf(service, rec.Step().Color) && !slices.Contains(late, service)
-	})
-	isLong := now.Sub(rec.Since) >= max(minOverdue, 2*rec.DeploymentTime())
-	return len(late) > 0 && hasOtherStarted && (isLong || rec.State.Status == record.Failed)
+// isOverdue reports whether a late service is more than slow: all others have started, and since then the deployment
+// has failed or waited for long. If several are late, a script may only not have reached them.
+func isOverdue(rec *record.Record, late []string, reports []sdk.Report, now time.Time) bool {
+	color := rec.Step().Color
+	var lastStart time.Time
+	for i := range reports {
+		id := &reports[i].Identity
+		if id.Color == color && !slices.Contains(late, id.Service) && id.Start.After(lastStart) && rec.AwaitsStartOf(id.Service, color) {
+			lastStart = id.Start
+		}
+	}
+	isLong := min(now.Sub(lastStart), now.Sub(rec.Since)) >= max(minOverdue, rec.DeploymentTime())
+	return len(late) == 1 && !lastStart.IsZero() && (isLong || rec.State.Status == record.Failed)
 }
 
 // startPause is how long no further service of a deployment has started when the log names the missing ones.
@@ -182,7 +187,7 @@ type startWatch struct {
 }
 
 // ObserveStarts returns an event if services have not started with their listed version, and no other one has for a while.
-// A second event has advice when they are overdue.
+// A second event has advice when the last one is overdue.
 func (n *Narrator) ObserveStarts(rec *record.Record, reports []sdk.Report, now time.Time) []timeline.Event {
 	w := &n.starts
 	if !rec.ListsVersions() {
@@ -196,7 +201,7 @@ func (n *Narrator) ObserveStarts(rec *record.Record, reports []sdk.Report, now t
 	}
 	text := eventNotStarted.New(message.Color(rec.Step().Color), strings.Join(w.late, ", "))
 	switch advice := adviseToLeave(rec, w.late[0]); {
-	case !w.hasAdvised && !advice.IsZero() && areOverdue(rec, w.late, now):
+	case !w.hasAdvised && !advice.IsZero() && isOverdue(rec, w.late, reports, now):
 		w.hasAdvised = true
 		text = message.Join(text, advice)
 	case w.isTold:
