@@ -46,6 +46,7 @@ type App struct {
 	client    *sdk.Client
 	tracer    *tracing.Tracer
 	nacosConn *nacosConnection
+	locator   locator
 	stopLimit time.Duration
 	measuring sync.WaitGroup
 
@@ -59,7 +60,8 @@ type App struct {
 //
 // The identity comes from the environment, see [sdk.IdentityFromEnv]. Start looks for the address
 // of Nacos in this order: in the environment variables of [nacos.ConfigFromEnv], in [WithNacos],
-// and in the first Nacos registry to which dubbo-go connects. It does not wait until Nacos is
+// and in dubbo-go's Nacos registry. Among several registries, it selects the one in which the other
+// processes of the service are, and logs its choice. Start does not wait until Nacos is
 // available. If BLUE_GREEN_PROBE_ADDR is set, Start serves /healthz and /readyz at that address.
 func Start(service string, opts ...Option) (*App, error) {
 	c, err := newConfig(service, opts)
@@ -67,6 +69,7 @@ func Start(service string, opts ...Option) (*App, error) {
 		return nil, err
 	}
 	a := &App{nacosConn: newNacosConnection(), stopLimit: c.stopLimit}
+	a.locator.app, a.locator.timeout = a, locateTimeout
 	a.ctx, a.cancelWithError = context.WithCancelCause(context.Background())
 	if err := a.createClient(c); err != nil {
 		return nil, err
@@ -85,6 +88,7 @@ func Start(service string, opts ...Option) (*App, error) {
 		a.client.AddPart(libversion.Section, sdk.SectionFunc(func() any { return losses }))
 	}
 	a.startCensus(c.intended)
+	a.watchEnvironments()
 	if err := a.serveProbes(); err != nil {
 		return nil, errors.Join(err, a.Stop())
 	}

@@ -45,6 +45,24 @@ func (c *nacosConnection) open(given nacos.Config) error {
 	return c.err
 }
 
+// adopt takes over a connection unless there is one already, and reports whether it has.
+func (c *nacosConnection) adopt(config nacos.Config, n *nacos.Nacos) (isAdopted bool) {
+	c.openOnce.Do(func() {
+		c.config, c.nacos, isAdopted = config, n, true
+		close(c.opened)
+	})
+	return isAdopted
+}
+
+func (c *nacosConnection) isOpen() bool {
+	select {
+	case <-c.opened:
+		return true
+	default:
+		return false
+	}
+}
+
 // Opened implements sdk.Opener.
 func (c *nacosConnection) Opened() <-chan struct{} { return c.opened }
 
@@ -87,10 +105,8 @@ func (c *nacosConnection) Swap(ctx context.Context, dataID, content, old string)
 // watch when the connection opens. It then retries after errors, because the caller has no other
 // way to learn about them.
 func (c *nacosConnection) Watch(dataID string, changed func(string)) (stop func(), err error) {
-	select {
-	case <-c.opened:
+	if c.isOpen() {
 		return c.nacos.Watch(dataID, changed)
-	default:
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan struct{})
@@ -138,30 +154,24 @@ func (c *nacosConnection) Report(ctx context.Context, r sdk.Report) error {
 
 // Location returns the location of the rules, or "" before the connection is open.
 func (c *nacosConnection) Location() string {
-	select {
-	case <-c.opened:
-		return c.nacos.Location()
-	default:
+	if !c.isOpen() {
 		return ""
 	}
+	return c.nacos.Location()
 }
 
 // Close implements sdk.Reporter. It removes the report.
 func (c *nacosConnection) Close(ctx context.Context) error {
-	select {
-	case <-c.opened:
-		return c.nacos.Reporter().Close(ctx)
-	default:
+	if !c.isOpen() {
 		return nil
 	}
+	return c.nacos.Reporter().Close(ctx)
 }
 
 // close closes the connection.
 func (c *nacosConnection) close(ctx context.Context) error {
-	select {
-	case <-c.opened:
-		return c.nacos.Close(ctx)
-	default:
+	if !c.isOpen() {
 		return nil
 	}
+	return c.nacos.Close(ctx)
 }

@@ -21,18 +21,36 @@ func (h adapterHost) Fail(err error) { h.app.cancelWithError(err) }
 // StopLimit returns the maximum time that the process takes to stop.
 func (h adapterHost) StopLimit() time.Duration { return h.app.stopLimit }
 
-// FoundNacos receives the Nacos from the configuration of the adapter's framework, and returns it
-// with settings from the environment, such as TLS. The first call determines where the rules are.
-func (h adapterHost) FoundNacos(found nacos.Config) (nacos.Config, error) {
+// NeedsNacos reports whether the location of the rules is still unknown.
+func (h adapterHost) NeedsNacos() bool {
+	return h.app.client.Source() == sdk.Source(h.app.nacosConn) && !h.app.nacosConn.isOpen()
+}
+
+// ChooseNacos selects the location of the rules among the registries of the adapter's framework. See [locator.choose].
+func (h adapterHost) ChooseNacos(registries []nacos.Config, mayWait bool) (hasChosen bool, err error) {
+	return h.app.locator.choose(registries, mayWait)
+}
+
+// AddRegistry receives a Nacos from the configuration of the adapter's framework, and returns it with settings from
+// the environment, such as TLS.
+func (h adapterHost) AddRegistry(found nacos.Config) (nacos.Config, error) {
 	if h.app.client.Source() != sdk.Source(h.app.nacosConn) {
 		return found, nil
 	}
-	if err := h.app.nacosConn.open(found); err != nil {
+	all, err := distinctCandidates([]nacos.Config{found})
+	var rules nacos.Config
+	switch {
+	case h.app.nacosConn.isOpen():
+		rules = h.app.nacosConn.config
+		h.app.locator.addAlternatives(all)
+	case err != nil:
 		return found, err
+	default:
+		rules = all[0].config
 	}
-	found.RAM = h.app.nacosConn.config.RAM // the identity of the process is the same for each Nacos
-	if c := h.app.nacosConn.config; cmp.Or(c.Address, c.Endpoint) == cmp.Or(found.Address, found.Endpoint) {
-		found.TLS, found.Scheme = c.TLS, c.Scheme
+	found.RAM = rules.RAM // the identity of the process is the same for each Nacos
+	if cmp.Or(rules.Address, rules.Endpoint) == cmp.Or(found.Address, found.Endpoint) {
+		found.TLS, found.Scheme = rules.TLS, rules.Scheme
 	}
 	return found, nil
 }

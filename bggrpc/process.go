@@ -74,6 +74,7 @@ func processOf(app App) *process {
 		p.stop.addHooks(client)
 		client.AddPart("rpc", p) // control reads the client timeout of every RPC framework under this name
 		client.AddPart(inventory.Section, sdk.SectionFunc(inventory.Part(p.inventory)))
+		client.AddPart(inventory.UnresolvedSection, sdk.SectionFunc(p.unresolvedReferences))
 	})
 	return p
 }
@@ -161,4 +162,14 @@ func (p *process) inventory() inventory.Inventory {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return inventory.Inventory{Interfaces: maps.Clone(p.providedInterfaces), References: slices.Sorted(maps.Keys(p.calledInterfaces))}
+}
+
+// unresolvedReferences returns the section with the records of open connections that have no instance.
+func (p *process) unresolvedReferences() any {
+	hasProvider := map[inventory.Reference]bool{}
+	for _, r := range p.activeResolvers() {
+		reference := inventory.Reference{Name: r.name, RegistryGroup: r.group}
+		hasProvider[reference] = hasProvider[reference] || len(r.instanceList.All()) > 0
+	}
+	return inventory.Unresolved(hasProvider)
 }

@@ -135,7 +135,7 @@ func (b resolverBuilder) Build(target resolver.Target, conn resolver.ClientConn,
 		return nil, fmt.Errorf("bggrpc: %w", err)
 	}
 	p := b.process
-	r := &nacosResolver{process: p, name: name.Name, conn: conn, subscription: p.subscribe(name)}
+	r := &nacosResolver{process: p, name: name.Name, group: name.Group, conn: conn, subscription: p.subscribe(name)}
 	r.instanceList.Expect(name.Name, recordname.Service(name.Name))
 	p.addReference(name.Name)
 	p.mu.Lock()
@@ -149,7 +149,7 @@ func (b resolverBuilder) Build(target resolver.Target, conn resolver.ClientConn,
 // back what it has connected to.
 type nacosResolver struct {
 	process      *process
-	name         string
+	name, group  string // of the record; group is "" unless the target names one
 	conn         resolver.ClientConn
 	subscription *recordSubscription
 

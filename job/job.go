@@ -113,6 +113,7 @@ func New(tracer *tracing.Tracer, name string, schedule Schedule, items int, run 
 	}
 	client, id := j.gate.client, j.gate.identity
 	j.log = client.Logger().With("job", name)
+	schedule.warnOfQuartz(j.log)
 	j.dataID = DataID(id.Service, name)
 	j.localMember = Member{ID: id.Boot, Color: id.Color, Lane: id.Lane, Version: id.Version, Host: id.Host, Definition: j.definition.String(), UsesClaims: cfg.usesClaims}
 	j.ctx, j.cancel = context.WithCancel(context.Background())

@@ -3,6 +3,7 @@ package job
 import (
 	"errors"
 	"fmt"
+	"log/slog"
 	"regexp"
 	"time"
 
@@ -194,5 +195,6 @@ func Check(name string, schedule Schedule, items int, run Func, opts ...Option) 
 	if err := newConfig(opts).check(name, schedule, items, run); err != nil {
 		return fmt.Errorf("job %s: %w", name, err)
 	}
+	schedule.warnOfQuartz(slog.With("job", name))
 	return nil
 }

@@ -3,10 +3,14 @@ package job
 import (
 	"errors"
 	"fmt"
+	"log/slog"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/netresearch/go-cron"
+
+	"github.com/bluegreen-go/bluegreen/internal/quartz"
 )
 
 // Schedule defines the trigger times of a job. They do not depend on when a process was started, so
@@ -16,6 +20,7 @@ type Schedule struct {
 	nextTrigger func(time.Time) time.Time // first trigger time after the argument
 	lastTrigger func(time.Time) time.Time // newest trigger time that is not after the argument
 	err         error                     // returned by New
+	warnOnce    *sync.Once                // of a schedule that Quartz reads differently; otherwise nil
 }
 
 // crontabSyntax is the usual syntax of crontab, with an optional field for seconds in front.
@@ -23,9 +28,13 @@ const crontabSyntax = cron.SecondOptional | cron.Minute | cron.Hour | cron.Dom |
 	cron.Descriptor | cron.Extended | cron.DowOrDom
 
 // Cron returns a schedule in crontab syntax: minute, hour, day of month, month and day of week,
-// with seconds in front if there are six fields. Sunday is 0 or 7, not 1 as in Quartz. If both day
-// fields are restricted, the job runs on days that match either of them. L, W and # work as in
-// Quartz. Descriptors such as @hourly and @daily work too; use [Every] instead of @every.
+// with seconds in front if there are six fields. If both day fields are restricted, the job runs on
+// days that match either of them. Descriptors such as @hourly and @daily work too; use [Every]
+// instead of @every.
+//
+// Sunday is 0 or 7, not 1 as in Quartz. [New] and [Check] log a warning for a day in digits that
+// Quartz would read differently. L and W in the day of month work as in Quartz, and so does FRI#3.
+// The last Friday of a month is FRI#L.
 //
 // Times are in the time zone of the process, unless the text begins with a zone, as in
 // "CRON_TZ=Asia/Shanghai 0 2 * * *". When clocks go forward, a time that is skipped triggers
@@ -36,6 +45,9 @@ const crontabSyntax = cron.SecondOptional | cron.Minute | cron.Hour | cron.Dom |
 func Cron(text string) Schedule {
 	if strings.Contains(text, "@every") {
 		return Schedule{text: text, err: fmt.Errorf("schedule %q: @every is not supported; use job.Every, which gives all processes the same trigger times", text)}
+	}
+	if advice := quartz.ExplainLastWeekday(text); advice != "" {
+		return Schedule{text: text, err: fmt.Errorf("schedule %q: %s", text, advice)}
 	}
 	parser, err := cron.TryNewParser(crontabSyntax)
 	if err != nil {
@@ -54,10 +66,20 @@ func Cron(text string) Schedule {
 	if s.nextTrigger(time.Now()).IsZero() {
 		s.err = fmt.Errorf("schedule %q never triggers", text)
 	}
+	if quartz.Warning(text) != "" {
+		s.warnOnce = new(sync.Once)
+	}
 	if !strings.Contains(text, "TZ=") {
 		s.text += " " + zoneOffsets(time.Local)
 	}
 	return s
+}
+
+// warnOfQuartz logs once that the schedule may have been copied from Quartz.
+func (s Schedule) warnOfQuartz(log *slog.Logger) {
+	if s.warnOnce != nil {
+		s.warnOnce.Do(func() { log.Warn("bluegreen: "+quartz.Warning(s.text), "schedule", s.text) })
+	}
 }
 
 // zoneOffsets returns the UTC offsets in winter and summer. They identify the local zone, which has no

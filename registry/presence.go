@@ -27,6 +27,7 @@ const envPresencePort = "BLUE_GREEN_PRESENCE_PORT"
 type presenceHost struct {
 	client  *sdk.Client
 	watcher *presence.Watcher
+	probes  presenceProbes
 
 	hookOnce, listenOnce sync.Once
 	server               *presence.Server // nil: the process does not answer

@@ -217,6 +217,7 @@ func (n *Naming) verifySubscription(reader *registryReader, sub *subscription) {
 		return
 	}
 	shown = filterByClusters(shown, sub.param.Clusters)
+	n.presenceHost.probe(shown)
 	differs := !slices.Equal(instanceListDigest(shown), reported)
 	if !differs {
 		n.subs.recordMatch(sub, began)

@@ -21,10 +21,13 @@ import (
 // appHost is what the adapter needs from the process that bluegreen.Start has started.
 type appHost interface {
 	Tracer() *tracing.Tracer
-	// FoundNacos receives the Nacos from the configuration of the adapter's framework. It returns
-	// this configuration with settings from the environment, such as TLS. Only the first call
-	// determines the Nacos that contains the rules.
-	FoundNacos(nacos.Config) (nacos.Config, error)
+	// NeedsNacos reports whether the location of the rules is still unknown.
+	NeedsNacos() bool
+	// ChooseNacos selects the location of the rules among the registries, of which it prefers the first. With mayWait,
+	// it may select none, because a later registry can fit better.
+	ChooseNacos(registries []nacos.Config, mayWait bool) (hasChosen bool, err error)
+	// AddRegistry returns the configuration of a registry with settings from the environment, such as TLS.
+	AddRegistry(nacos.Config) (nacos.Config, error)
 	// Fail stops the process in the right order, with an error.
 	Fail(error)
 	// StopLimit returns the maximum time that the process takes to stop.
@@ -57,7 +60,10 @@ type registryInterceptor struct {
 	base.Protocol
 	adapter *Installed
 	host    appHost
-	mu      sync.Mutex // held while the SDK takes over a registry
+
+	mu               sync.Mutex      // held while the SDK takes over a registry, or looks for the rules
+	known            []knownRegistry // while the location of the rules is unknown
+	watchExportsOnce sync.Once
 }
 
 var (
@@ -68,7 +74,7 @@ var (
 // Refer implements dubbo-go's protocol. Like dubbo-go's own implementation, it returns nil for a
 // registry that cannot be used.
 func (f *registryInterceptor) Refer(url *common.URL) base.Invoker {
-	if err := f.interceptRegistry(url); err != nil {
+	if err := f.interceptRegistry(url, registriesOfReference(url)...); err != nil {
 		f.host.Fail(err)
 		return nil
 	}
@@ -77,7 +83,7 @@ func (f *registryInterceptor) Refer(url *common.URL) base.Invoker {
 
 // Export implements dubbo-go's protocol.
 func (f *registryInterceptor) Export(invoker base.Invoker) base.Exporter {
-	if err := f.interceptRegistry(invoker.GetURL()); err != nil {
+	if err := f.interceptRegistry(invoker.GetURL(), registryOfService(invoker.GetURL())); err != nil {
 		f.host.Fail(err)
 		return nil
 	}
@@ -100,8 +106,8 @@ func (f *registryInterceptor) GetRegistries() []dubboregistry.Registry {
 }
 
 // interceptRegistry puts the SDK in front of a registry. It does nothing for a registry that the SDK has already
-// taken over, or that is not Nacos.
-func (f *registryInterceptor) interceptRegistry(url *common.URL) error {
+// taken over, or that is not Nacos. found has the registries that url shows.
+func (f *registryInterceptor) interceptRegistry(url *common.URL, found ...knownRegistry) error {
 	if url.GetParam(constant.RegistryKey, "") != constant.NacosKey {
 		return nil
 	}
@@ -112,20 +118,13 @@ func (f *registryInterceptor) interceptRegistry(url *common.URL) error {
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.adapter.controlsRegistry(usedRegistry{poolKey: name}) {
-		return nil
+	if err := f.locateRules(found...); err != nil || f.adapter.controlsRegistry(usedRegistry{poolKey: name}) {
+		return err
 	}
-	address, err := r.address()
-	if err != nil {
-		return fmt.Errorf("rpc: registry %s: %w", r.Address, err)
+	c, err := r.nacosConfig()
+	if err == nil {
+		c, err = f.host.AddRegistry(c)
 	}
-	if r.Endpoint != "" {
-		address = "" // dubbo-go prefers the address server, nacos.Config the address
-	}
-	c, err := f.host.FoundNacos(nacos.Config{
-		Address: address, Endpoint: r.Endpoint, Namespace: r.Namespace,
-		Username: r.Username, Password: r.Password, AccessKey: r.AccessKey, SecretKey: r.SecretKey,
-	})
 	if err != nil {
 		return err
 	}
@@ -133,7 +132,9 @@ func (f *registryInterceptor) interceptRegistry(url *common.URL) error {
 	if err := f.adapter.interceptRegistry(r, nil); err != nil {
 		return err
 	}
-	f.adapter.awaitRules()
+	if !f.host.NeedsNacos() {
+		f.adapter.awaitRules()
+	}
 	return nil
 }
 

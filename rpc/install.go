@@ -57,8 +57,10 @@ type Installed struct {
 	providedInterfaces  providedInterfaces
 	discoversRegistries bool // attachToHost installed the adapter: it takes registries over when dubbo-go connects to them
 
-	reportLossOnce sync.Once
-	metadataWriter *workaround.MetadataWriter
+	reportLossOnce        sync.Once
+	reportListenErrorOnce sync.Once
+	metadataWriter        *workaround.MetadataWriter
+	registrations         registrationQueue
 
 	useRoutingShortcut bool // see EnvShortcut
 
@@ -145,9 +147,10 @@ func newInstalled(tracer *tracing.Tracer, cfg config) (*Installed, error) {
 	graceful_shutdown.Init(append(cfg.shutdownOptions, graceful_shutdown.WithoutInternalSignal(), in.captureShutdownConfig)...)
 	in.callbacksDone = workaround.SkipLoaderCallback(tracer.Client().Logger())
 	in.metadataWriter = workaround.RetryMetadataWrites(tracer.Client())
-	lostcontext.Of(tracer.Client()).AddServer(lostcontext.Server{HasRequest: isIncomingCall})
+	lostcontext.Of(tracer.Client()).AddServer(lostcontext.Server{HasRequest: isIncomingCall, Decisions: decisionsInAttachments})
 	tracer.Client().OnShutdown(stopphase.Deregister, "dubbo-go probes", in.failProbes)
 	tracer.Client().OnShutdown(sdk.StopRPC, "dubbo-go", in.stop)
+	in.watchListeners()
 	return in, nil
 }
 
@@ -218,6 +221,7 @@ func (in *Installed) registerExtensions() {
 	in.tracer.Client().AddPart("rpc", adapterPart{in})
 	in.tracer.Client().AddPart(inventory.Section, sdk.SectionFunc(inventory.Part(in.providedInterfaces.inventory)))
 	in.tracer.Client().AddPart(inventory.Section, sdk.SectionFunc(inventory.Part(in.routers.inventory)))
+	in.tracer.Client().AddPart(inventory.UnresolvedSection, sdk.SectionFunc(in.routers.unresolvedReferences))
 	in.tracer.Client().AddPart("failures", sdk.PartFunc(func(*sdk.Channel) []string { return nil })) // the provider's filter counts them
 }
 
@@ -277,6 +281,7 @@ func (in *Installed) PostProcessServiceConfig(url *common.URL) {
 	}
 	in.checkApplicationName(url.GetParam(constant.ApplicationKey, ""), id.Service)
 	in.providedInterfaces.add(url)
+	in.expectListener(url)
 	in.tracer.Client().Recheck()
 	if in.exportedServices.Add(1) == 1 {
 		in.warnOfShortStopLimit()
@@ -292,9 +297,9 @@ func joinFilterNames(a, b string) string {
 }
 
 // checkApplicationName refuses all registrations if dubbo-go's application name differs from the SDK's service
-// name.
+// name. dubbo-go's default name is no conflict: the instances have the service in their metadata.
 func (in *Installed) checkApplicationName(application, service string) {
-	if application == "" || application == service {
+	if application == "" || application == constant.DefaultDubboApp || application == service {
 		return
 	}
 	err := fmt.Errorf("%w: dubbo-go's application name is %q, but the SDK's service name is %q", sdk.ErrServiceNames, application, service)
@@ -316,7 +321,7 @@ func (in *Installed) logIfRegistrationBypassed() {
 		time.AfterFunc(registrationDeadline, in.logIfRegistrationBypassed)
 		return
 	}
-	if err := in.Verify(); err != nil {
+	if err := in.Verify(); err != nil && in.registrations.listeners.Failure() == nil { // that failure is in the log already
 		in.tracer.Client().Logger().Error("bluegreen: " + err.Error())
 		in.tracer.Client().Recheck()
 	}
@@ -327,7 +332,7 @@ func (in *Installed) logIfRegistrationBypassed() {
 //
 // It returns [ErrNotOwned] if no registration has passed through the SDK; the error names the
 // registries that dubbo-go uses instead. It returns [ErrSimplified] if a registry drops the SDK's
-// keys.
+// keys, and another error if a server cannot listen.
 //
 // dubbo-go registers a moment after the server starts to listen, and Verify returns an error until
 // then: repeat the call for some seconds. If the error remains, a release cannot drain this
@@ -335,6 +340,9 @@ func (in *Installed) logIfRegistrationBypassed() {
 func (in *Installed) Verify() error {
 	if in.exportedServices.Load() == 0 {
 		return nil
+	}
+	if err := in.registrations.listeners.Failure(); err != nil {
+		return err
 	}
 	for _, n := range in.Naming() {
 		if n.Status().Writes > 0 {
@@ -350,7 +358,13 @@ func (in *Installed) Verify() error {
 // blockers implements sdk.Part for the routers and for the control of registrations.
 func (in *Installed) blockers(ch *sdk.Channel) []string {
 	blind := in.routers.blockers(ch, in.areListsVerified)
-	if ch.Has(in.tracer.Client().Identity().Service) && in.Verify() != nil {
+	if !ch.Has(in.tracer.Client().Identity().Service) {
+		return blind
+	}
+	if err := in.registrations.listeners.Failure(); err != nil {
+		return append(blind, err.Error())
+	}
+	if in.Verify() != nil {
 		blind = append(blind, wiretext.RegistryNotOwned)
 	}
 	return blind

@@ -44,4 +44,17 @@ func (f *routerFactory) inventory() (in inventory.Inventory) {
 	return in
 }
 
+// unresolvedReferences returns the section with the references for which no registry has a provider.
+func (f *routerFactory) unresolvedReferences() any {
+	f.mu.Lock()
+	routers := slices.Clone(f.registryRouters)
+	f.mu.Unlock()
+	hasProvider := map[inventory.Reference]bool{}
+	for _, r := range routers {
+		reference, v := inventory.Reference{Name: interfaceName(r.url.SubURL)}, r.view()
+		hasProvider[reference] = hasProvider[reference] || v != nil && len(v.All()) > 0
+	}
+	return inventory.Unresolved(hasProvider)
+}
+
 func interfaceName(url *common.URL) string { return inventory.InterfaceName(url.ColonSeparatedKey()) }

@@ -92,7 +92,7 @@ func (r Registry) createPooledClient(in *Installed, opts []registry.Option) (*re
 	owner := registry.Decorate(diagnosingClient{inner, r.Address, probe}, client, append([]registry.Option{registry.WithServers(servers, cfg), reader}, opts...)...)
 	entry.SetClient(workaround.HideOutages(namingClient{
 		Naming: owner, classifier: &in.routers.classifier, rejectSimplifiedRegistry: in.rejectSimplifiedRegistry, weight: in.providerWeight,
-		listenWaiter: &workaround.ListenWaiter{Log: client.Logger()},
+		queue: &in.registrations,
 	}, client.Logger()))
 	return owner, nil
 }

@@ -3,9 +3,7 @@ package rpc
 import (
 	"encoding/json"
 	"maps"
-	"net"
 	"slices"
-	"strconv"
 	"strings"
 
 	"dubbo.apache.org/dubbo-go/v3/common/constant"
@@ -14,7 +12,6 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/v2/vo"
 
 	"github.com/bluegreen-go/bluegreen/registry"
-	"github.com/bluegreen-go/bluegreen/rpc/internal/workaround"
 )
 
 // namingClient is the naming client that dubbo-go uses. It stores the service, colour and lane of
@@ -25,8 +22,8 @@ type namingClient struct {
 	classifier               *classifier
 	rejectSimplifiedRegistry func() error // returns an error if dubbo-go removes the SDK's keys from its registrations
 	// weight returns the provider's weight as dubbo-go writes it into the metadata of interfaces.
-	weight       func() string
-	listenWaiter *workaround.ListenWaiter
+	weight func() string
+	queue  *registrationQueue
 }
 
 // Subscribe subscribes to a service. It stores the service, colour and lane of the instances before
@@ -48,13 +45,13 @@ func (c namingClient) Subscribe(param *vo.SubscribeParam) error {
 // RegisterInstance registers an interface. It returns [ErrSimplified] if dubbo-go would remove the
 // SDK's keys.
 func (c namingClient) RegisterInstance(param vo.RegisterInstanceParam) (bool, error) {
-	if err := c.rejectSimplifiedRegistry(); err != nil && strings.HasPrefix(param.ServiceName, providerPrefix) {
+	if !strings.HasPrefix(param.ServiceName, providerPrefix) {
+		return c.Naming.RegisterInstance(param)
+	}
+	if err := c.rejectSimplifiedRegistry(); err != nil {
 		return false, err
 	}
-	if strings.HasPrefix(param.ServiceName, providerPrefix) {
-		c.listenWaiter.Await(param.ServiceName, callAddresses(param)...)
-	}
-	return c.Naming.RegisterInstance(param)
+	return c.queue.register(func() (bool, error) { return c.Naming.RegisterInstance(param) })
 }
 
 // BatchRegisterInstance registers the application. It returns [ErrSimplified] if dubbo-go would
@@ -63,8 +60,10 @@ func (c namingClient) BatchRegisterInstance(param vo.BatchRegisterInstanceParam)
 	if err := c.rejectSimplifiedRegistry(); err != nil {
 		return false, err
 	}
-	c.listenWaiter.Await(param.ServiceName, callAddresses(param.Instances...)...)
-	return c.Naming.BatchRegisterInstance(c.withWeight(param))
+	for _, i := range param.Instances {
+		c.queue.listeners.Expect("", metadataPort(i))
+	}
+	return c.queue.register(func() (bool, error) { return c.Naming.BatchRegisterInstance(c.withWeight(param)) })
 }
 
 // withWeight adds the provider's weight to the metadata of the instances. Callers in Java read it
@@ -97,20 +96,11 @@ func (c namingClient) SelectAllInstances(param vo.SelectAllInstancesParam) ([]mo
 	return c.classifier.recordInstances(param.ServiceName, list), nil
 }
 
-// callAddresses returns the addresses at which instances can be called: those of their services,
-// and with registration by application also those of their metadata.
-func callAddresses(instances ...vo.RegisterInstanceParam) (all []string) {
-	for _, i := range instances {
-		served := instancePorts(model.Instance{Port: i.Port, Metadata: i.Metadata})
-		var metadata struct {
-			Port int `json:"port,string"`
-		}
-		if json.Unmarshal([]byte(i.Metadata[constant.MetadataServiceURLParamsPropertyName]), &metadata) == nil && metadata.Port != 0 {
-			served = append(served, metadata.Port)
-		}
-		for _, port := range served {
-			all = append(all, net.JoinHostPort(i.Ip, strconv.Itoa(port)))
-		}
+// metadataPort returns the port on which an application serves its metadata, or "" if it has none.
+func metadataPort(i vo.RegisterInstanceParam) string {
+	var metadata struct {
+		Port string `json:"port"`
 	}
-	return all
+	_ = json.Unmarshal([]byte(i.Metadata[constant.MetadataServiceURLParamsPropertyName]), &metadata) // remote metadata have no such key
+	return metadata.Port
 }

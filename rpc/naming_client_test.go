@@ -1,22 +1,15 @@
 package rpc
 
 import (
-	"slices"
 	"testing"
 
 	"github.com/nacos-group/nacos-sdk-go/v2/vo"
 )
 
-func TestCallAddresses(t *testing.T) {
-	got := callAddresses(
-		vo.RegisterInstanceParam{Ip: "10.0.0.1", Port: 20000},
-		vo.RegisterInstanceParam{Ip: "::1", Port: 20000, Metadata: map[string]string{
-			"dubbo.endpoints":                   `[{"port":20000,"protocol":"tri"},{"port":20001,"protocol":"dubbo"}]`,
-			"dubbo.metadata-service.url-params": `{"port":"20002","protocol":"tri"}`,
-		}},
-	)
-	slices.Sort(got)
-	if want := []string{"10.0.0.1:20000", "[::1]:20000", "[::1]:20001", "[::1]:20002"}; !slices.Equal(slices.Compact(got), want) {
-		t.Errorf("got %q, want %q", got, want)
+func TestMetadataPort(t *testing.T) {
+	for params, want := range map[string]string{`{"port":"20002","protocol":"tri"}`: "20002", "{}": "", "": ""} {
+		if got := metadataPort(vo.RegisterInstanceParam{Metadata: map[string]string{"dubbo.metadata-service.url-params": params}}); got != want {
+			t.Errorf("%s: got %q, want %q", params, got, want)
+		}
 	}
 }

@@ -74,7 +74,7 @@ func (in *Installed) areListsVerified(iface, service string, since time.Time) bo
 	found, missing := 0, 0
 	for _, n := range in.Naming() {
 		same, open := n.Compared(since, func(name string) bool {
-			return name == service || strings.HasPrefix(name, providerPrefix+iface+":")
+			return name == service || name == constant.DefaultDubboApp || strings.HasPrefix(name, providerPrefix+iface+":")
 		})
 		found, missing = found+same, missing+open
 	}

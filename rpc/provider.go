@@ -54,7 +54,7 @@ func (f *providerFilter) Invoke(ctx context.Context, invoker base.Invoker, inv b
 	var res result.Result
 	f.tracer.Handle(trail, tracing.Operation{Name: methodOf(inv), IsStream: streamOf(inv) != nil}, func() tracing.Result {
 		if trail == nil {
-			res = invoker.Invoke(ctx, inv)
+			res = invoker.Invoke(f.newCall(ctx, nil), inv) // see isIncomingCall
 			return tracing.Result{}
 		}
 		call := f.newCall(ctx, trail)
@@ -103,7 +103,7 @@ func hasTraceFilter(invoker base.Invoker) bool {
 // only callers use: an attribute would cost two allocations.
 type incomingCall struct {
 	context.Context
-	trail *tracing.Trail
+	trail *tracing.Trail // nil for a request without decisions
 
 	mu      sync.Mutex // a filter may run the handler in another goroutine
 	handler handlerResult
@@ -147,8 +147,10 @@ func incomingCallOf(ctx context.Context, inv base.Invocation) *incomingCall {
 			return call
 		}
 	}
-	call, _ := ctx.Value(incomingCallKey{}).(*incomingCall)
-	return call
+	if call, ok := ctx.Value(incomingCallKey{}).(*incomingCall); ok && call.trail != nil {
+		return call
+	}
+	return nil
 }
 
 func (c *incomingCall) handlerResult() handlerResult {
@@ -206,9 +208,6 @@ func methodOf(inv base.Invocation) string {
 	}
 	return inv.MethodName()
 }
-
-// isIncomingCall reports whether ctx has attachments, as dubbo-go gives them to each handler.
-func isIncomingCall(ctx context.Context) bool { return ctx.Value(constant.AttachmentKey) != nil }
 
 // attachmentAttributes returns the text attachments of a call as attributes. triple sends their names in
 // lower case, the dubbo protocol sends them unchanged; attribute names match in any case.

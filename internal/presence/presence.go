@@ -6,7 +6,8 @@
 // then sends a heartbeat each second, for as long as it wants calls and cannot reach the registry. Otherwise it closes
 // the connection.
 //
-// A provider costs one listener and its goroutine. There are connections only while instances are missing.
+// A provider costs one listener and its goroutine. A caller connects once to each service, to test the network.
+// Apart from that, there are connections only while instances are missing.
 package presence
 
 import (
@@ -23,6 +24,9 @@ const MetadataKey = "bg.presence"
 // has lost them. Its value is a list of texts such as "stock/green".
 const Section = "unlisted"
 
+// UnreachableSection is the name of the section of a report that maps services to a port which the caller cannot reach.
+const UnreachableSection = "presence unreachable"
+
 // The protocol. Processes of different versions use it, so it must not change.
 const (
 	requestPrefix = "bluegreen presence " // the token and a line feed follow
@@ -38,6 +42,9 @@ const MaxCheckTime = time.Second
 
 // Endpoint is where and how a caller asks one provider.
 type Endpoint struct{ address, token string }
+
+// Address returns the host and the port.
+func (e Endpoint) Address() string { return e.address }
 
 func formatMetadata(port int, token string) string { return strconv.Itoa(port) + "-" + token }
 

@@ -88,6 +88,27 @@ func (w *Watcher) Watch(e Endpoint, onChange func()) *Watch {
 	return watch
 }
 
+// Probe opens a connection to a provider and closes it without a question. It calls done with the result in a new
+// goroutine, unless the watcher is closed before.
+func (w *Watcher) Probe(e Endpoint, done func(error)) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.IsClosed() {
+		return
+	}
+	w.running.Go(func() {
+		ctx, cancel := context.WithTimeout(w.ctx, MaxSilence)
+		defer cancel()
+		conn, err := network.Dial(ctx, e.address)
+		if err == nil {
+			_ = conn.Close()
+		}
+		if !w.IsClosed() {
+			done(err)
+		}
+	})
+}
+
 // Close closes all connections, and waits for their goroutines. The watches keep their last state.
 func (w *Watcher) Close() {
 	w.mu.Lock()

@@ -74,6 +74,9 @@ func OpenFunc(tracer *tracing.Tracer, name string, subscribe func(deliver func([
 	client := tracer.Client()
 	client.AddPart("pick", servicePart{s})
 	client.AddPart(inventory.Section, sdk.SectionFunc(inventory.Part(func() inventory.Inventory { return inventory.Inventory{References: []string{s.defaultService()}} })))
+	client.AddPart(inventory.UnresolvedSection, sdk.SectionFunc(func() any {
+		return inventory.Unresolved(map[inventory.Reference]bool{{Name: s.defaultService()}: len(s.instanceList.All()) > 0})
+	}))
 	return s, nil
 }
 

@@ -30,7 +30,9 @@ const (
 type Config struct {
 	// Address is host:port, or several of these separated by commas or semicolons. The port is
 	// the HTTP port and defaults to 8848; the gRPC port is 1000 higher. An address may also be a
-	// URL: its scheme and path then set Scheme and ContextPath, unless these fields are set.
+	// URL: its scheme and path then set Scheme and ContextPath, unless these fields are set. So do
+	// the login and the parameters of a Dubbo address: namespace, username, password, accessKey,
+	// secretKey and contextPath. Its parameter backup adds servers, and the others are ignored.
 	Address string
 	// Endpoint is the host:port of an address server that returns the list of Nacos servers, as
 	// cloud providers offer it. It is used if Address is empty.
@@ -135,10 +137,17 @@ func (c Config) withDefaults() (Config, error) {
 	return c.withTLS()
 }
 
-// normalizeAddress moves the scheme and context path from Address to their fields. Operators often copy an
+// normalizeAddress moves the scheme, the context path and the parameters from Address to their fields. Operators often copy an
 // address from the browser: http://host:8848/nacos. Values that are already set take precedence.
 func (c Config) normalizeAddress() (Config, error) {
-	all, err := address.List(c.Address)
+	addresses, p, err := address.CutParameters(c.Address)
+	if err != nil {
+		return c, &ConfigError{Field: "Address", Err: err}
+	}
+	c.Namespace, c.ContextPath = cmp.Or(c.Namespace, p.Namespace), cmp.Or(c.ContextPath, p.ContextPath)
+	c.Username, c.Password = cmp.Or(c.Username, p.Username), cmp.Or(c.Password, p.Password)
+	c.AccessKey, c.SecretKey = cmp.Or(c.AccessKey, p.AccessKey), cmp.Or(c.SecretKey, p.SecretKey)
+	all, err := address.List(addresses)
 	if err != nil {
 		return c, &ConfigError{Field: "Address", Err: err}
 	}

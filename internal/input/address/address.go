@@ -28,6 +28,10 @@ func Parse(text string) (Address, error) {
 	refuse := func(cause string) (Address, error) {
 		return Address{}, &value.Error{Value: text, Cause: cause, Want: expectedFormat}
 	}
+	if before, _, found := strings.Cut(text, "?"); found && !strings.Contains(before, "#") {
+		text = before + "?…" // a parameter may be a password
+		return refuse("has parameters, which this setting does not accept")
+	}
 	a, rest := Address{}, strings.TrimSpace(text)
 	if scheme, after, found := strings.Cut(rest, "://"); found {
 		if a.Scheme = strings.ToLower(scheme); a.Scheme != "http" && a.Scheme != "https" && a.Scheme != "nacos" {

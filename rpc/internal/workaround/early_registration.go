@@ -1,89 +1,191 @@
 // Defect: dubbo-go v3.3.2 starts a server in the background and registers it at once. On a busy
 // machine, callers can learn the address before the server listens there. Their calls are then
 // refused, and a caller by application that cannot fetch the metadata drops the instance until the
-// list changes again.
+// list changes again. If the port is in use, dubbo-go only logs that.
 //
-// Workaround: a registration waits until the server listens.
+// Workaround: a registration waits until this process has the listening socket.
 //
-// Obsolete when: the protocols of dubbo-go return from Export only after their server listens.
+// Obsolete when: the protocols of dubbo-go return from Export only after their server listens, or with its error.
 
 package workaround
 
 import (
 	"context"
-	"errors"
-	"log/slog"
+	"fmt"
 	"net"
-	"os"
+	"slices"
+	"strconv"
 	"sync"
-	"syscall"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/backoff"
+	"github.com/bluegreen-go/bluegreen/internal/ownsocket"
 	"github.com/bluegreen-go/bluegreen/internal/pause"
 )
 
-// Limits of ListenWaiter.Await.
 const (
-	listenTimeout      = 3 * time.Second        // maximum wait, for all addresses together
-	listenPollInterval = 5 * time.Millisecond   // between two attempts to connect
-	listenDialTimeout  = 500 * time.Millisecond // limit of one attempt
+	listenTimeout     = 3 * time.Second        // after this time, a server that does not listen has failed
+	listenDialTimeout = 500 * time.Millisecond // limit of one attempt to connect
 )
 
-// ListenWaiter delays registrations until the servers listen. It stores the addresses that a
-// registration has already waited for: the services of a process share an address, and an address
-// that refuses connections delays only the first registration.
-type ListenWaiter struct {
-	Log              *slog.Logger
-	awaitedAddresses sync.Map // addresses
+// listenPollBackoff spaces the checks of a server that does not listen yet.
+var listenPollBackoff = backoff.Policy{First: 5 * time.Millisecond, Max: 500 * time.Millisecond}
 
-	connect func(ctx context.Context, address string) error // nil: connectTCP
+// Listeners finds out whether the servers of this process listen. It never binds their ports, because that could take
+// a port from a server that is just starting. Its methods may be called concurrently.
+type Listeners struct {
+	sockets  sockets
+	onChange func(failure error)
+	ctx      context.Context // ends with Close
+	cancel   context.CancelFunc
+
+	mu  sync.Mutex
+	all []*listener
 }
 
-// Await blocks until the addresses of a service accept connections, or until listenTimeout. It waits
-// only while an address refuses connections. An address that does not respond at all may still be
-// reachable for other hosts, for example behind a NAT.
-func (l *ListenWaiter) Await(service string, addresses ...string) {
-	ctx, cancel := context.WithTimeout(context.Background(), listenTimeout)
+// sockets has the questions to the operating system. Tests replace them.
+type sockets struct {
+	isOwn   func(port int) (isOwn, isKnown bool)
+	accepts func(ctx context.Context, address string) bool
+	canBind func(host string) error
+}
+
+// listener is the state of one server. Listeners.mu guards it.
+type listener struct {
+	host        string
+	port        int
+	decided     chan struct{} // closed when isListening or failure is first set
+	isListening bool
+	failure     error
+}
+
+func (l *listener) address() string { return net.JoinHostPort(l.host, strconv.Itoa(l.port)) }
+
+// NewListeners returns a watcher without servers. It calls onChange with the error when a server has failed, and
+// with nil when one listens.
+func NewListeners(onChange func(failure error)) *Listeners {
+	w := &Listeners{sockets: sockets{ownsocket.IsListening, acceptsConnections, canBind}, onChange: onChange}
+	w.ctx, w.cancel = context.WithCancel(context.Background())
+	return w
+}
+
+// Close ends all checks.
+func (w *Listeners) Close() { w.cancel() }
+
+// Expect watches a server until it listens, with one goroutine. It ignores a port that is known or invalid.
+func (w *Listeners) Expect(host, port string) {
+	number, err := strconv.Atoi(port)
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if err != nil || number <= 0 || slices.ContainsFunc(w.all, func(l *listener) bool { return l.port == number }) {
+		return
+	}
+	l := &listener{host: host, port: number, decided: make(chan struct{})}
+	w.all = append(w.all, l)
+	go w.watch(l)
+}
+
+// Await blocks until each server listens or has failed.
+func (w *Listeners) Await() {
+	w.mu.Lock()
+	all := slices.Clone(w.all)
+	w.mu.Unlock()
+	for _, l := range all {
+		select {
+		case <-l.decided:
+		case <-w.ctx.Done():
+		}
+	}
+}
+
+// Failure returns the error of the first server that has failed, and still does not listen.
+func (w *Listeners) Failure() error {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for _, l := range w.all {
+		if l.failure != nil {
+			return l.failure
+		}
+	}
+	return nil
+}
+
+// Err is like [Listeners.Failure], but also returns an error while a server is starting.
+func (w *Listeners) Err() error {
+	if err := w.Failure(); err != nil {
+		return err
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for _, l := range w.all {
+		if !l.isListening {
+			return fmt.Errorf("the server on %s is starting", l.address())
+		}
+	}
+	return nil
+}
+
+// watch continues after a failure, because a server on a busy machine may only be late.
+func (w *Listeners) watch(l *listener) {
+	decide := sync.OnceFunc(func() { close(l.decided) })
+	update := func(failure error) {
+		w.mu.Lock()
+		l.isListening, l.failure = failure == nil, failure
+		w.mu.Unlock()
+		decide()
+		w.onChange(failure)
+	}
+	began, hasFailed := time.Now(), false
+	for delays := listenPollBackoff.Start(); ; {
+		isLate := time.Since(began) >= listenTimeout
+		isOwn, isKnown := w.sockets.isOwn(l.port)
+		if isOwn || !isKnown && (isLate || w.sockets.accepts(w.ctx, l.address())) {
+			update(nil)
+			return
+		}
+		if isKnown && !hasFailed {
+			if failure := w.diagnose(l, isLate); failure != nil && w.ctx.Err() == nil {
+				hasFailed = true
+				update(failure)
+			}
+		}
+		if !pause.For(w.ctx, delays.Next()) {
+			return
+		}
+	}
+}
+
+// diagnose returns why a server does not listen, or nil if it may still be starting.
+func (w *Listeners) diagnose(l *listener, isLate bool) error {
+	accepts := w.sockets.accepts(w.ctx, l.address())
+	if isOwn, _ := w.sockets.isOwn(l.port); isOwn || !accepts && !isLate { // the server may have begun to listen since the last check
+		return nil
+	}
+	if accepts {
+		return fmt.Errorf("cannot listen on %s: address already in use by another process; give each process of a host its own port, and restart this one", l.address())
+	}
+	if err := w.sockets.canBind(l.host); err != nil {
+		return fmt.Errorf("cannot listen on %s: %w; correct the address of the protocol", l.address(), err)
+	}
+	return fmt.Errorf("does not listen on %s; the log of dubbo-go has the error; if the port was in use at the start, restart this process", l.address())
+}
+
+// acceptsConnections opens a connection and closes it again.
+func acceptsConnections(ctx context.Context, address string) bool {
+	ctx, cancel := context.WithTimeout(ctx, listenDialTimeout)
 	defer cancel()
-	for _, address := range addresses {
-		if _, known := l.awaitedAddresses.LoadOrStore(address, true); known {
-			continue
-		}
-		if err := l.awaitAddress(ctx, address); err != nil {
-			l.Log.Warn("bluegreen: registering an address on which nothing listens", "service", service, "address", address, "error", err)
-		}
-	}
-}
-
-// awaitAddress connects to the address until the connection is no longer refused. It returns the
-// last refusal if ctx ends first.
-func (l *ListenWaiter) awaitAddress(ctx context.Context, address string) (refusal error) {
-	connect := l.connect
-	if connect == nil {
-		connect = connectTCP
-	}
-	for {
-		attempt, cancel := context.WithTimeout(ctx, listenDialTimeout)
-		err := connect(attempt, address)
-		cancel()
-		switch {
-		case err == nil:
-			return nil
-		case ctx.Err() != nil, refusal != nil && os.IsTimeout(err): // no time left
-			return refusal
-		case !errors.Is(err, syscall.ECONNREFUSED):
-			return nil
-		}
-		refusal = err
-		pause.For(ctx, listenPollInterval)
-	}
-}
-
-// connectTCP opens a connection and closes it again.
-func connectTCP(ctx context.Context, address string) error {
 	c, err := new(net.Dialer).DialContext(ctx, "tcp", address)
 	if err == nil {
 		_ = c.Close()
 	}
-	return err
+	return err == nil
+}
+
+// canBind tries the host with a free port.
+func canBind(host string) error {
+	l, err := net.Listen("tcp", net.JoinHostPort(host, "0"))
+	if err != nil {
+		return err
+	}
+	return l.Close()
 }

@@ -23,7 +23,7 @@ type Target struct {
 	// Nacos is the server with the rules and reports, and the credentials.
 	Nacos nacos.Config
 	// Registry is the host:port[,host:port] of the Nacos where services register. It uses the same
-	// credentials. If it is "", services register in the Nacos of the rules.
+	// credentials, unless it is a Dubbo address with its own. If it is "", services register in the Nacos of the rules.
 	Registry string
 	// RegistryNamespace is the namespace ID in the registry; "": the namespace of the rules.
 	RegistryNamespace string
@@ -36,6 +36,11 @@ func (t Target) RegistryConfig() nacos.Config {
 	c := t.Nacos
 	if t.Registry != "" {
 		c.Address, c.Endpoint = t.Registry, ""
+		if addresses, p, err := address.CutParameters(t.Registry); err == nil { // the connection reports an error
+			c.Address, c.Namespace, c.ContextPath = addresses, cmp.Or(p.Namespace, c.Namespace), cmp.Or(p.ContextPath, c.ContextPath)
+			c.Username, c.Password = cmp.Or(p.Username, c.Username), cmp.Or(p.Password, c.Password)
+			c.AccessKey, c.SecretKey = cmp.Or(p.AccessKey, c.AccessKey), cmp.Or(p.SecretKey, c.SecretKey)
+		}
 	}
 	c.Namespace = cmp.Or(t.RegistryNamespace, c.Namespace)
 	return c

@@ -114,6 +114,17 @@ func (r *dryRunBackend) Agents(ctx context.Context) ([]sdk.Report, error) {
 	return reports, nil
 }
 
+// AgentsIn returns the reports in another namespace, if the real backend can read them.
+func (r *dryRunBackend) AgentsIn(ctx context.Context, namespace string) ([]sdk.Report, error) {
+	backend, ok := r.Backend.(interface {
+		AgentsIn(context.Context, string) ([]sdk.Report, error)
+	})
+	if !ok {
+		return nil, errors.ErrUnsupported
+	}
+	return backend.AgentsIn(ctx, namespace)
+}
+
 func markConverged(rep *sdk.Report, ch *sdk.Channel, text string, index int64) {
 	rep.Index = max(rep.Index, index)
 	was, _ := rep.Of(ch.Name)
