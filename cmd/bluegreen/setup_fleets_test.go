@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -126,6 +127,37 @@ var faultyFleets = map[string]faultyFleet{
 		f.mustRun("channel set checkout --services order")
 	}},
 
+	"mixed-environments": {plant: func(f *testFleet) {
+		f.start("order", sdk.Green, "v1")
+		f.registerIn("order", func(id sdk.Identity) bool { return id.PID == 200 })
+	}},
+	"ambiguous-rules": {plant: func(f *testFleet) {
+		f.report("order", inventory.RulesChoiceSection, toJSON(f.t, inventory.RulesChoice{Others: []inventory.Location{{Namespace: "base"}}}))
+	}},
+	"rules-elsewhere": {plant: func(f *testFleet) {
+		f.registerIn("order", func(sdk.Identity) bool { return false })
+		f.set(func() { f.strayBoot = "stray" })
+		if f.runningApply != nil { // a deployment searches only while it misses processes
+			f.edit("order/blue", func(r *sdk.Report) { r.Identity.Service = "other" })
+		}
+	}},
+	"not-listening": {plant: func(f *testFleet) { f.report("order/green", inventory.ListenErrorSection, `"cannot listen on :20000"`) }},
+	"shared-address": {plant: func(f *testFleet) {
+		f.report("order", inventory.RecordsSection, toJSON(f.t, inventory.Records{Addresses: []string{"172.17.0.2:20000"}}))
+	}},
+	"presence-unreachable": {plant: func(f *testFleet) { f.report("gateway", presence.UnreachableSection, `{"order": "10.0.0.1:4000"}`) }},
+	"no-provider": {needsRelease: true, needsShare: true, blocker: `finds no provider of shop.Stock with group "staging" and version "2"`, plant: func(f *testFleet) {
+		f.report("order/blue", inventory.UnresolvedSection, `[{"name": "shop.Stock:2:staging"}]`)
+	}},
+	"placeholder-version": {plan: `deploy: {manual: true, versions: {order: "${TAG}"}}`},
+	"mixed-programs": {plant: func(f *testFleet) {
+		f.start("order", sdk.Green, "v1")
+		f.edit("order", func(r *sdk.Report) {
+			r.Sections = map[string][]json.RawMessage{inventory.ProgramSection: {json.RawMessage(`"linux/amd64 ` + r.Identity.Boot + `"`)}}
+		})
+	}},
+	"quartz-schedule": {plant: func(f *testFleet) { f.startJob("boot1", "bill", job.Cron("0 0 11 ? * 5"), 1, time.Second) }},
+
 	"unsafe-difference": {needsRelease: true, plant: func(f *testFleet) {
 		f.report("order/green", inventory.Section, `{"interfaces": {"shop.Order": []}}`)
 		f.report("gateway", inventory.Section, `{"references": ["shop.Order"]}`)
@@ -245,6 +277,20 @@ func (f *testFleet) guard(page instancelist.Page) {
 		f.report("order/"+color.String(), instancelist.Section, toJSON(f.t, page))
 	}
 	f.edit("order", func(r *sdk.Report) { r.Identity.Version = sdk.Guarded })
+}
+
+// registerIn makes the processes of a service register in the group LIVE, or in TEST if they match.
+func (f *testFleet) registerIn(service string, isTest func(sdk.Identity) bool) {
+	f.edit(service, func(r *sdk.Report) {
+		group := "LIVE"
+		if isTest(r.Identity) {
+			group = "TEST"
+		}
+		records := toJSON(f.t, inventory.Records{Namespace: "shop", Groups: map[string][]string{group: {service}}})
+		sections := map[string][]json.RawMessage{inventory.RecordsSection: {json.RawMessage(records)}}
+		maps.Copy(sections, r.Sections)
+		r.Sections = sections
+	})
 }
 
 func (f *testFleet) routeJava() {

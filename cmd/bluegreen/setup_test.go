@@ -96,6 +96,7 @@ type testFleet struct {
 	unreadable   error
 	lacksAbility error
 	adminRefusal error
+	strayBoot    string // of a copy of the green process of order in another namespace; "": there is none
 }
 
 func withFleet(t *testing.T, test func(t *testing.T, f *testFleet)) {
@@ -162,6 +163,18 @@ func (b falsifiedBackend) Agents(ctx context.Context) ([]sdk.Report, error) {
 		err = cmp.Or(err, b.fleet.unreadable)
 	})
 	return reports, err
+}
+
+func (b falsifiedBackend) AgentsIn(ctx context.Context, _ string) (strays []sdk.Report, err error) {
+	reports, err := b.Agents(ctx)
+	for _, r := range reports {
+		if r.Identity.Service == "order" && r.Identity.Color == sdk.Green {
+			if b.fleet.set(func() { r.Identity.Boot = b.fleet.strayBoot }); r.Identity.Boot != "" {
+				strays = append(strays, r)
+			}
+		}
+	}
+	return strays, err
 }
 
 func (b falsifiedBackend) CheckAbilities(context.Context) (err error) {

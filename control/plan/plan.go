@@ -26,6 +26,9 @@ type Plan struct {
 	// "service/colour". The default is 1. For a deployment, the default is the number of processes
 	// in the certificate.
 	Replicas map[string]int `yaml:"replicas,omitempty" json:"replicas,omitempty"`
+	// OptionalReferences lists the interfaces and services to which the new code may refer although they have no
+	// provider. Any other such reference keeps the new code from its first share.
+	OptionalReferences []string `yaml:"optionalReferences,omitempty" json:"optionalReferences,omitempty" input:"name"`
 	// Config lists the configuration documents that get new content. With it, Deploy needs no method.
 	Config []Config `yaml:"config,omitempty" json:"config,omitempty"`
 

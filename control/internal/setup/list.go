@@ -13,7 +13,7 @@ const (
 )
 
 // List has all checks, in the order in which their findings are shown. docs/troubleshooting.md is written from it.
-var List = slices.Concat(hostAndPlanChecks, documentChecks, processChecks, registryChecks, codeChecks, messageChecks, checksOfTheCommand)
+var List = slices.Concat(hostAndPlanChecks, documentChecks, processChecks, registryChecks, claimChecks, codeChecks, messageChecks, checksOfTheCommand)
 
 var hostAndPlanChecks = []Check{{
 	Code: "cannot-deploy", Find: findUnusableDeployment, Effects: Effects{Plan: Refuse, Begin: Refuse}, WaivedBy: Forced,
@@ -192,6 +192,51 @@ var registryChecks = []Check{{
 	Code: "outdated-java-services", Find: eachChannel(findOutdatedJavaServices), Effects: Effects{Lint: Warn, Plan: Warn, Begin: Warn, Back: Warn},
 	Fault: "The routing rules for Java list other services than the channel has.", Remedy: "Repeat `registry java`.",
 	WhyNot: checkedAtBeginning,
+}}
+
+// claimChecks compare a label with the fact: a group, a port, a version or a schedule.
+var claimChecks = []Check{{
+	Code: "mixed-environments", Find: findMixedEnvironments, WaivedBy: Forced | ActivatesAnotherTime,
+	Effects: Effects{Lint: Refuse, Plan: Refuse, Begin: Refuse, Drain: Refuse, Back: Warn},
+	Fault:   "Processes of one service register in disjoint groups, but share their rules and jobs.", Remedy: "[Give each environment its own group of rules](production.md#environments).",
+	WhyNot: "Each deployment follows a drain, and a share must stay possible to protect users. A channel that has been released in this state gets a warning.",
+}, {
+	Code: "ambiguous-rules", Find: findAmbiguousRules, Effects: Effects{Lint: Warn},
+	Fault: "A service has several registries, and no variable says which one has the rules.", Remedy: "[Name the location of the rules](configuration.md#several-registries).",
+	WhyNot: "Equal processes choose alike. If they do not, it is `rules-elsewhere`.",
+}, {
+	Code: "rules-elsewhere", Find: findStrayProcesses, WaivedBy: Forced | ActivatesAnotherTime,
+	Effects: Effects{Lint: Refuse, Plan: Refuse, Begin: Refuse, Deployed: Refuse, Back: Warn},
+	Fault:   "Some processes of a service follow the rules of another namespace.", Remedy: "Restart them with `BLUE_GREEN_NACOS_NAMESPACE`.",
+	WhyNot: "The search opens further connections. A drain finds such a process as `unreported-instance`.",
+}, {
+	Code: "not-listening", Find: findSilentServers, Effects: Effects{Lint: Refuse, Plan: Refuse, Begin: Refuse, Back: Warn}, WaivedBy: Forced | ActivatesAnotherTime,
+	Fault: "A server of dubbo-go could not open its port.", Remedy: "Give each process of a host its own ports, and restart it.",
+	WhyNot: blocksWaits,
+}, {
+	Code: "shared-address", Find: findSharedAddresses, Effects: Effects{Lint: Warn},
+	Fault: "Several processes register the same address, such as that of a container.", Remedy: "Register an address that callers reach, with a port for each process.",
+	WhyNot: "After a crash, the report of the old process can outlast the start of the new one.",
+}, {
+	Code: "presence-unreachable", Find: findUnreachablePresence, Effects: Effects{Lint: Warn},
+	Fault: "Callers cannot reach the presence port of a provider.", Remedy: "[Open a fixed port](production.md#the-presence-port).",
+	WhyNot: onlyAdvice,
+}, {
+	Code: "no-provider", Find: eachChannel(findUnresolvedReferences), Effects: Effects{Lint: Warn, Share: Wait, Back: Warn},
+	Fault: "The new code has a reference without any provider, and the old code has no such gap.", Remedy: "Correct its group and version, start the provider, or list it in `optionalReferences`.",
+	WhyNot: "The providers of a colour are hidden until it is open. It is checked before the first share of that colour.",
+}, {
+	Code: "placeholder-version", Find: findPlaceholderVersions, Effects: Effects{Plan: Refuse, Begin: Refuse}, Cause: InvalidPlan,
+	Fault: "A version in the plan has a variable, such as `${TAG}`.", Remedy: "Write the version, or pass the file through `envsubst`.",
+	WhyNot: "`lint` has no plan, except with a file. The plan does not change during its release.",
+}, {
+	Code: "mixed-programs", Find: findMixedPrograms, Effects: Effects{Lint: Warn, Plan: Warn, Finish: Warn},
+	Fault: "Processes of one service and version run different programs.", Remedy: "Check that the deployment has replaced the program on each host.",
+	WhyNot: "Two builds of the same source may differ, so it stops no step. Only the end of a release has both colours with the new version.",
+}, {
+	Code: "quartz-schedule", Find: findQuartzSchedules, Effects: Effects{Lint: Warn},
+	Fault: "Quartz and XXL-JOB would run the schedule of a job on other days.", Remedy: "Write the days of the week by name, such as `THU`.",
+	WhyNot: onlyAdvice,
 }}
 
 const needsNewCode = "It needs the processes of the new code, all started. The old code gets its traffic back in any case."

@@ -12,7 +12,7 @@ import (
 
 var (
 	remedyNameRegistry   = message.Declare("remedy.name-registry", "check --registry, --registry-namespace and --registry-group")
-	remedyReportOrStop   = message.Declare("remedy.report-or-stop", "add the SDK to these instances, or restore their connection to Nacos")
+	remedyReportOrStop   = message.Declare("remedy.report-or-stop", "add the SDK to these instances, restore their connection to Nacos, or check their BLUE_GREEN_NACOS_NAMESPACE")
 	textSharedInterfaces = message.Declare("risk.shared-interfaces", "services of two active channels would provide the same interface: %s")
 	remedyAwaitOther     = message.Declare("remedy.await-other-release", "wait for the other release with apply --wait 1h")
 	textJavaServices     = message.Declare("risk.java-services", "the Java routing rules list the services %s, but the channel has the services %s")

@@ -3,7 +3,7 @@
 // call [Run].
 //
 //   - list.go has one row for each check. snapshot.go has the facts that checks may use.
-//   - documents.go, processes.go, registry.go, messages.go, code.go and plan.go have the functions.
+//   - documents.go, processes.go, registry.go, claims.go, addresses.go, messages.go, code.go and plan.go have the functions.
 //
 // The wait until all processes have converged is no check. Package fleet has its blockers.
 package setup
@@ -97,11 +97,13 @@ type Finding struct {
 	// Blockers is the finding in the form that a wait lists. A check with the effect [Wait] must set it.
 	Blockers []fleet.Blocker
 
+	// IsWaived means that the table has a stronger effect than Effect. A check sets it to get only a warning.
+	IsWaived bool
+
 	// [Run] sets the other fields from the row.
-	Code     string
-	Effect   Effect
-	Cause    Cause
-	IsWaived bool // the table has a stronger effect than Effect
+	Code   string
+	Effect Effect
+	Cause  Cause
 }
 
 // String returns the text, the remedy and the code on one line.
@@ -121,12 +123,11 @@ func Run(s *Snapshot, at Moment) (all Findings) {
 		if effect == None || check.Find == nil {
 			continue
 		}
-		isWaived := (effect == Wait || effect == Refuse) && check.WaivedBy&waivers != 0
-		if isWaived {
-			effect = Warn
-		}
 		for _, f := range check.Find(s) {
-			f.Code, f.Effect, f.Cause, f.IsWaived = check.Code, effect, check.Cause, isWaived
+			f.Code, f.Effect, f.Cause = check.Code, effect, check.Cause
+			if f.IsWaived = (effect == Wait || effect == Refuse) && (f.IsWaived || check.WaivedBy&waivers != 0); f.IsWaived {
+				f.Effect = Warn
+			}
 			all = append(all, f)
 		}
 	}

@@ -30,6 +30,8 @@ type Snapshot struct {
 	IsUnchanged func(service string) bool
 	// Deploys selects the services that the plan or the present deployment restarts.
 	Deploys func(service string) bool
+	// OptionalReferences is the field of the plan, also at the moments without a Plan.
+	OptionalReferences []string
 
 	Index *sdk.Index
 	// IndexText is the stored index, and Documents has an entry for each channel in it.
@@ -40,6 +42,8 @@ type Snapshot struct {
 
 	Reports    []sdk.Report
 	Unreadable error // why some or all reports are missing
+	// Strays has the processes that were found in other namespaces.
+	Strays []fleet.StrayProcess
 	// Coverage includes what the brokers know of consumers without the SDK.
 	Coverage coverage.Coverage
 	// LostContexts is the result of [fleet.LostContexts].
@@ -82,6 +86,8 @@ type Channel struct {
 	ListedAddresses map[string][]string
 	External        []fleet.ExternalService
 	OldDubbo        []fleet.OldDubbo
+	// ReleasedMixed lists the services that ran in several environments in an earlier release too.
+	ReleasedMixed []string
 
 	// NewColor is the colour that was deployed, or that gains traffic. Differences compares it with the other one.
 	NewColor    sdk.Color

@@ -22,7 +22,7 @@ var remedies = map[store.BlockerKind]string{
 	store.Uncoloured:   "restart the process with BLUE_GREEN_COLOR",
 	store.Undrained:    "wait for the named consumer group or job, or read the log of the process",
 	store.Silent:       "update the SDK of the service",
-	store.Unreported:   "add the SDK to these instances, or restore their connection to Nacos",
+	store.Unreported:   "add the SDK to these instances, restore their connection to Nacos, or check their BLUE_GREEN_NACOS_NAMESPACE",
 	store.Unregistered: "check --registry, --registry-namespace and --registry-group",
 	store.Outdated:     "check that the deployment restarts this process with the right version, or stop it",
 	store.Cold:         "wait; if this does not end, a process restarts again and again",

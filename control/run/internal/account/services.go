@@ -118,6 +118,7 @@ func describeService(rec *record.Record, name string, result record.Result) time
 	case !c.IsChanged && row.IsInTrouble:
 		row.NoteText = noteUnchanged.New()
 	}
+	row.NoteText = message.Join(row.NoteText, describeSameProgram(rec, name))
 	if result.IsOnlyTested && row.IsChanged {
 		row.NoteText = message.Join(row.NoteText, noteOnlyTested.New())
 	}

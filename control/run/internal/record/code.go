@@ -173,6 +173,7 @@ func (r *Record) Course() store.Course {
 	c.IsUnchanged = now.IsLeftToItsTeam
 	c.MayHaveNewCode = now.MayHaveNewCode
 	c.Offered = r.train.Offered
+	c.OptionalReferences = r.plan.OptionalReferences
 	if r.watch.HasWitness() && !r.plan.Messages.Ramp { // without messages, a witness shows nothing about a consumer
 		c.Ramps = func(kind, service, name string) bool {
 			return kind == sdk.KindMQ || now.plan.Ramps(kind, service, name)

@@ -27,7 +27,10 @@ const (
 )
 
 type envelope struct {
-	Plan   string `yaml:"plan"`
+	Plan string `yaml:"plan"`
+	// PlanAfter070 has the whole plan if Plan lacks fields that version 0.7.0 would refuse.
+	PlanAfter070 string `yaml:"planAfter070,omitempty"`
+
 	origin `yaml:",inline"`
 }
 
@@ -55,7 +58,11 @@ func hasFieldsAfter060(deploy *plan.Deploy, gates []plan.Gate) bool {
 
 // envelopeLine returns the first line of a stand-in.
 func (r *Record) envelopeLine() (string, error) {
-	text, err := sdk.Render(envelope{r.Plan, r.train.origin})
+	e := envelope{Plan: r.Plan, origin: r.train.origin}
+	if text, isShorter := withoutFields(r.Plan, fieldsAfter070); isShorter {
+		e.Plan, e.PlanAfter070 = text, r.Plan
+	}
+	text, err := sdk.Render(e)
 	return envelopePrefix + strconv.Quote(text) + "\n", err
 }
 
@@ -75,6 +82,7 @@ func (r *Record) openEnvelope(outer *plan.Plan) (*plan.Plan, error) {
 	if err != nil {
 		return nil, fmt.Errorf("line 1: %w", err)
 	}
+	e.Plan = cmp.Or(e.PlanAfter070, e.Plan)
 	inner, err := plan.ParseStage(e.Plan, r.Stage)
 	if err != nil {
 		return nil, err

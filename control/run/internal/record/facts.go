@@ -43,6 +43,10 @@ type Facts struct {
 	Cause *cause.Cause `yaml:"cause,omitempty" json:"cause,omitempty"`
 	// Unstopped names the new code that the last abort or way back could not stop, with the remedy.
 	Unstopped string `yaml:"unstopped,omitempty" json:"unstopped,omitempty"`
+	// SameProgram lists the changed services whose new code runs the old program. DeploymentOutput then has the end
+	// of the output of deploy.command.
+	SameProgram      []string `yaml:"sameProgram,flow,omitempty" json:"sameProgram,omitempty"`
+	DeploymentOutput string   `yaml:"deploymentOutput,omitempty" json:"deploymentOutput,omitempty"`
 	// Drains lists the last 20 certificates.
 	Drains []Drain `yaml:"drains,omitempty" json:"drains,omitempty"`
 }

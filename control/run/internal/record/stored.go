@@ -21,12 +21,13 @@ import (
 type storedRecord struct {
 	Record `yaml:",inline"`
 
-	// WrittenPlan is the plan for version 0.3.0, CompletePlan that for 0.4.0, LatestPlan that for 0.5.0 and 0.6.0, and
-	// PlanFor070 that for later ones. Each is "" if it would repeat the one before.
+	// WrittenPlan is the plan for version 0.3.0, CompletePlan that for 0.4.0, LatestPlan that for 0.5.0 and 0.6.0,
+	// PlanFor070 that for 0.7.0, and PlanAfter070 that for later ones. Each is "" if it would repeat the one before.
 	WrittenPlan  string       `yaml:"writtenPlan,omitempty"`
 	CompletePlan string       `yaml:"completePlan,omitempty"`
 	LatestPlan   string       `yaml:"latestPlan,omitempty"`
 	PlanFor070   string       `yaml:"planFor070,omitempty"`
+	PlanAfter070 string       `yaml:"planAfter070,omitempty"`
 	Watch        *storedWatch `yaml:"watch"` // nil: an earlier version has written the document
 	Train        train        `yaml:"train,omitempty"`
 }
@@ -54,7 +55,7 @@ func (r *Record) renderWhole() (string, error) {
 	}
 	s := r.toStored(standIn)
 	s.Train.origin = origin{}
-	for _, text := range []*string{&s.Plan, &s.WrittenPlan, &s.CompletePlan, &s.LatestPlan, &s.PlanFor070} {
+	for _, text := range []*string{&s.Plan, &s.WrittenPlan, &s.CompletePlan, &s.LatestPlan, &s.PlanFor070, &s.PlanAfter070} {
 		if *text != "" {
 			*text = envelope + *text
 		}
@@ -66,6 +67,10 @@ func (r *Record) renderWhole() (string, error) {
 func (r *Record) toStored(planText string) *storedRecord {
 	s := &storedRecord{Record: *r, Watch: &storedWatch{true, true, r.watch.Stored()}, Train: r.train}
 	s.Plan = planText
+	if text, isShorter := withoutFields(s.Plan, fieldsAfter070); isShorter {
+		s.PlanAfter070 = s.Plan
+		s.Plan = text
+	}
 	if text, isShorter := withoutFields(s.Plan, fieldsAfter060); isShorter {
 		s.PlanFor070 = s.Plan
 		s.Plan = text
@@ -96,7 +101,7 @@ func Parse(channel, text string) (*Record, error) {
 		return nil, fmt.Errorf("release of %s: %w", channel, err)
 	}
 	r := &stored.Record
-	r.Plan = cmp.Or(stored.PlanFor070, stored.LatestPlan, stored.CompletePlan, stored.WrittenPlan, r.Plan)
+	r.Plan = cmp.Or(stored.PlanAfter070, stored.PlanFor070, stored.LatestPlan, stored.CompletePlan, stored.WrittenPlan, r.Plan)
 	r.storedText = text
 	r.train = stored.Train
 	p, err := plan.ParseStage(r.Plan, r.Stage)
@@ -210,6 +215,7 @@ var (
 	fieldsAfter030 = [][]string{{"verify", "finalHold"}}
 	fieldsAfter040 = [][]string{{"verify", "witness"}}
 	fieldsAfter060 = [][]string{{"traceURL"}, {"waits", "answer"}}
+	fieldsAfter070 = [][]string{{"optionalReferences"}}
 )
 
 // withoutFields removes fields from a plan and its stages, and reports whether it has found one.

@@ -52,7 +52,8 @@ func (e *Executor) deploy(ctx context.Context, s *store.Store, rec *record.Recor
 	}
 	deployer := e.Deployer
 	if deployer == nil {
-		deployer = planDeployer(rec.ParsedPlan().Deploy)
+		e.output.reset()
+		deployer = planDeployer{rec.ParsedPlan().Deploy, &e.output}
 	}
 	deployer = &fencedDeployer{e.Client, rec, deployer}
 	limit := rec.DeployTimeout()
@@ -252,15 +253,18 @@ func (f *fencedDeployer) Deploy(ctx context.Context, d record.Deployment) error 
 }
 
 // planDeployer is the default [Deployer]. It deploys as the plan configures.
-type planDeployer plan.Deploy
+type planDeployer struct {
+	settings plan.Deploy
+	output   *scriptOutput
+}
 
 // Deploy implements [Deployer].
 func (p planDeployer) Deploy(ctx context.Context, d record.Deployment) error {
-	switch method := plan.Deploy(p).Method().(type) {
+	switch method := p.settings.Method().(type) {
 	case plan.ByHand:
 		return nil
 	case plan.Command:
-		return asDeploymentError(ctx, runCommand(ctx, d, string(method)))
+		return asDeploymentError(ctx, runCommand(ctx, d, string(method), p.output))
 	case plan.URL:
 		return asDeploymentError(ctx, postToURL(ctx, d, string(method)))
 	}
@@ -271,7 +275,7 @@ func (p planDeployer) Deploy(ctx context.Context, d record.Deployment) error {
 const deployGracePeriod = 5 * time.Second
 
 // runCommand executes a shell command that deploys.
-func runCommand(ctx context.Context, d record.Deployment, command string) error {
+func runCommand(ctx context.Context, d record.Deployment, command string, output *scriptOutput) error {
 	flag := map[bool]string{true: "true"} // a variable that is false is empty
 	lines := make([]string, len(d.Processes))
 	for i, p := range d.Processes {
@@ -293,6 +297,7 @@ func runCommand(ctx context.Context, d record.Deployment, command string) error 
 		room := max(0, record.MaxReasonSize-len("deploy to green: "+err.Error()+": "))
 		return fmt.Errorf("%w: %s", err, strings.ToValidUTF8(out[max(0, len(out)-room):], ""))
 	}
+	output.add(out)
 	return nil
 }
 

@@ -38,7 +38,7 @@ func TestDeployByHTTP(t *testing.T) {
 		Channel: "checkout", Release: "r7", Color: sdk.Blue, Services: []string{"order"}, Stage: "production", Restore: true,
 		Processes: []store.Restarting{{Service: "order", Host: "h1", PID: 7, Boot: "b1"}},
 	}
-	by := planDeployer{URL: srv.URL}
+	by := planDeployer{settings: plan.Deploy{URL: srv.URL}}
 	if err := by.Deploy(t.Context(), d); err != nil || !reflect.DeepEqual(got, d) {
 		t.Errorf("%v, the server got %+v, want %+v", err, got, d)
 	}
@@ -57,7 +57,7 @@ func TestDeployCommandGetsBatchInEnvironment(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "batch")
 	p := store.Restarting{Service: "order", Host: "h1", PID: 7, Boot: "b1"}
 	d := record.Deployment{Channel: "checkout", Color: sdk.Blue, Fence: 7, Processes: []store.Restarting{p, {Service: "payment", Host: "h2", Address: "10.0.0.2", PID: 8, Boot: "b2"}}}
-	if err := (planDeployer{Command: `printf %s "$BLUE_GREEN_FENCE $BLUE_GREEN_BATCH" >` + file}).Deploy(t.Context(), d); err != nil {
+	if err := (planDeployer{settings: plan.Deploy{Command: `printf %s "$BLUE_GREEN_FENCE $BLUE_GREEN_BATCH" >` + file}}).Deploy(t.Context(), d); err != nil {
 		t.Fatal(err)
 	}
 	if got, err := os.ReadFile(file); err != nil || string(got) != "7 order h1 - 7 b1\npayment h2 10.0.0.2 8 b2" {
@@ -78,7 +78,7 @@ func TestDeployerIsNotCalledAfterReleaseChanged(t *testing.T) {
 		t.Fatal(err)
 	}
 	file := filepath.Join(t.TempDir(), "deployed")
-	err = (&fencedDeployer{client, rec, planDeployer{Command: "touch " + file}}).Deploy(t.Context(), record.Deployment{Color: sdk.Blue})
+	err = (&fencedDeployer{client, rec, planDeployer{settings: plan.Deploy{Command: "touch " + file}}}).Deploy(t.Context(), record.Deployment{Color: sdk.Blue})
 	if _, missing := os.Stat(file); !errors.Is(err, record.ErrChanged) || missing == nil {
 		t.Errorf("got %v, deployed: %t; want %v and no deployment", err, missing == nil, record.ErrChanged)
 	}

@@ -1,5 +1,5 @@
 // Package steps does the work for one state of a release. work.go divides it into tasks. The other files have their
-// operations: step.go publishes shares, drains and aborts, deploy.go installs code, host.go checks that it can, and config.go moves
+// operations: step.go publishes shares, drains and aborts, deploy.go installs code, host.go checks that it can, programs.go that it has, and config.go moves
 // configuration documents. Each operation skips what is done already, so any runner can repeat it.
 package steps
 
@@ -31,6 +31,8 @@ type Executor struct {
 	Migrate      Migration                                   // may be nil
 	Prepare      func(context.Context, *record.Record) error // blocks until a controller has scaled the colours; may be nil
 	PollInterval time.Duration
+
+	output scriptOutput
 }
 
 // Work is the work for one state.

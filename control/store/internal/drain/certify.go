@@ -166,6 +166,7 @@ func (d *Drain) issueCertificate(ctx context.Context, out int64, quiet time.Dura
 			r.AllowToDisappear(own)
 		}
 	})
+	c.MixedGroups = mixedGroups(op)
 	d.recordAbandonedWork(c)
 	d.warnOfCutWork()
 	if err := setProcessCounts(ctx, op, c); err != nil {
@@ -214,4 +215,15 @@ func NewEvidence(m *fleet.Member, channel string, color sdk.Color, own bool) mod
 		Seq: rep.Seq, At: rep.At, Converged: ch.Converged, InFlight: ch.InFlight.Of(color), Starts: ch.Starts.Of(color), Own: own, Parts: rep.Caps, Work: work,
 		IsExternal: m.Role == fleet.RoleInstance,
 	}
+}
+
+// mixedGroups returns the value for [model.Certificate.MixedGroups].
+func mixedGroups(op *operation.Operation) (groups map[string][]string) {
+	for service, m := range fleet.FindMixedServices(op.Reports) {
+		if groups == nil {
+			groups = map[string][]string{}
+		}
+		groups[service] = m.Groups()
+	}
+	return groups
 }

@@ -86,7 +86,7 @@ func readEverything(ctx context.Context, s *storage.Client) (*setup.Snapshot, er
 		all.ForbiddenAdminAPI = b.CheckAdminAPI(ctx)
 	}
 	all.Reports, all.Unreadable = s.Backend.Agents(ctx)
-	all.LostContexts = fleet.LostContexts(all.Reports)
+	all.LostContexts, all.Strays = fleet.LostContexts(all.Reports), s.FindStrays(ctx, all.Reports)
 	all.Lost, _ = backup.FindAllLostDocuments(ctx, s, all.Reports) // the next reads report the error
 	text, err := s.Documents().Load(ctx, sdk.IndexDataID)
 	if err != nil {
@@ -135,6 +135,7 @@ func readChannel(ctx context.Context, s *storage.Client, doc model.Doc, all *set
 	reports, _ := reporting.ScopeOf(doc.Channel).Select(all.Reports, nil)
 	c := &setup.Channel{Channel: doc.Channel, Roster: newRoster(reports), NewColor: doc.Gray(), Differences: listDifferences(s, doc.Channel, reports)}
 	readRegistry(ctx, s, c)
+	c.ReleasedMixed = FindReleasedMixed(ctx, s, doc.Channel, reports)
 	c.External, c.OldDubbo = readExternal(ctx, s, doc.Channel, reports, all.Unreadable)
 	if doc.IsActive() {
 		c.Unconverged = c.Roster.ConvergenceBlockers(model.ToFleetDocument(doc), s.Settings.RequiredProcesses)

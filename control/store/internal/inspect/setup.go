@@ -40,7 +40,9 @@ func ReadFactsForBeginning(ctx context.Context, s *storage.Client, ch *sdk.Chann
 	extended.Services = s.Settings.ExtendServices(ch.Services)
 	external, oldDubbo := readExternal(ctx, s, extended, reports, unreadable)
 	external = slices.DeleteFunc(external, func(e fleet.ExternalService) bool { return !ch.Has(e.Name) }) // a guard starts when its service joins
+	strays, releasedMixed := s.FindStrays(ctx, reports), FindReleasedMixed(ctx, s, ch, reports)
 	return func(snapshot *setup.Snapshot, c *setup.Channel) {
+		snapshot.Strays, c.ReleasedMixed = strays, releasedMixed
 		snapshot.Index, snapshot.Lost, c.External, c.OldDubbo = ix, lost, external, oldDubbo
 	}, nil
 }

@@ -43,7 +43,9 @@ type Certificate struct {
 	// deployment. After the deployment there must be as many again. External instances count,
 	// and their guards do not.
 	Processes map[string]int `json:"processes,omitempty"`
-	Revoked   *Revocation    `json:"revoked,omitempty"`
+	// MixedGroups has the registry groups of each service whose processes were in disjoint ones.
+	MixedGroups map[string][]string `json:"mixedGroups,omitempty"`
+	Revoked     *Revocation         `json:"revoked,omitempty"`
 }
 
 // ExternalServices returns the services of the colour that have no SDK, sorted. The work inside them is unknown.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/internal/fleet"
 	"github.com/bluegreen-go/bluegreen/control/internal/roster"
@@ -53,17 +54,40 @@ func (op *Operation) AwaitDeployment(ctx context.Context, what string, cond func
 	ctx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
 	var refusal error
+	search := straySearch{searchedAt: time.Now()}
 	err := op.await(ctx, what, op.Settings.Timeout, func(ctx context.Context) ([]fleet.Blocker, int) {
 		var found setup.Findings
 		blockers, processes := op.ObserveProcesses(ctx, func(r *roster.Roster) []fleet.Blocker {
 			blockers := cond(r)
-			found = op.Findings(r, setup.Deployed, add(blockers))
+			found = op.Findings(r, setup.Deployed, func(s *setup.Snapshot, c *setup.Channel) {
+				s.Strays = search.found
+				if facts := add(blockers); facts != nil {
+					facts(s, c)
+				}
+			})
 			return append(blockers, found.Blockers()...)
 		})
+		search.update(ctx, op, blockers)
 		if refusal = op.Enforce(found); refusal != nil {
 			stop(refusal)
 		}
 		return blockers, processes
 	})
 	return cmp.Or(refusal, err)
+}
+
+// straySearchInterval is the time between two searches of a deployment that lacks processes.
+const straySearchInterval = 10 * time.Second
+
+// straySearch looks for the processes that a deployment misses in the other namespaces that their peers know.
+type straySearch struct {
+	found      []fleet.StrayProcess
+	searchedAt time.Time
+}
+
+func (s *straySearch) update(ctx context.Context, op *Operation, blockers []fleet.Blocker) {
+	lacksProcesses := slices.ContainsFunc(blockers, func(b fleet.Blocker) bool { return b.Kind == fleet.KindShort })
+	if lacksProcesses && time.Since(s.searchedAt) >= straySearchInterval {
+		s.found, s.searchedAt = op.Storage.FindStrays(ctx, op.Reports), time.Now()
+	}
 }

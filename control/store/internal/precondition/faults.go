@@ -23,8 +23,15 @@ func AwaitNoFaults(ctx context.Context, op *operation.Operation, share sdk.PerCo
 		return nil
 	}
 	var findings setup.Findings
+	nameGainingColor := func(_ *setup.Snapshot, c *setup.Channel) {
+		for _, color := range sdk.Colors {
+			if gains(color, op.Doc.Share, share) {
+				c.NewColor = color
+			}
+		}
+	}
 	findBlockers := func(r *roster.Roster) []fleet.Blocker {
-		findings = op.Findings(r, setup.Share, nil)
+		findings = op.Findings(r, setup.Share, nameGainingColor)
 		faults := findings.Blockers()
 		if op.Settings.ProtectsUsers() {
 			return blockersOfProtection(op, faults, share)

@@ -31,10 +31,12 @@ func AwaitBeginning(ctx context.Context, op *operation.Operation, facts operatio
 
 // AwaitDrain returns an error if a colour must not be drained, and otherwise waits until no finding blocks the drain.
 func AwaitDrain(ctx context.Context, op *operation.Operation) error {
-	if err := op.Check(setup.Drain, nil); err != nil || op.Settings.ListInstances == nil {
+	releasedMixed := inspect.FindReleasedMixed(ctx, op.Storage, op.Doc.Channel, op.Reports)
+	facts := func(_ *setup.Snapshot, c *setup.Channel) { c.ReleasedMixed = releasedMixed }
+	if err := op.Check(setup.Drain, facts); err != nil || op.Settings.ListInstances == nil {
 		return err
 	}
-	return await(ctx, op, "all registered instances to report", setup.Drain, nil)
+	return await(ctx, op, "all registered instances to report", setup.Drain, facts)
 }
 
 func await(ctx context.Context, op *operation.Operation, what string, at setup.Moment, facts operation.Facts) error {

@@ -35,6 +35,8 @@ type Course struct {
 	MayHaveNewCode func(sdk.Identity) bool
 	// Offered lists what a replaced release has added. The new code may still need it.
 	Offered []difference.Difference
+	// OptionalReferences lists the references that the new code may have without a provider.
+	OptionalReferences []string
 	// IsWaived selects the entries of [sdk.Channel.Waived]. It must not be nil.
 	IsWaived func(service string, color sdk.Color) bool
 }

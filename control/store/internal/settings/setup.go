@@ -16,7 +16,7 @@ func (s *Settings) NewSnapshot(ch *sdk.Channel, r *fleet.Roster) *setup.Snapshot
 		IsWayBack: s.IsWayBack(ch), Need: s.RequiredProcesses, IsUnchanged: s.IsUnchanged,
 	}
 	if s.Course != nil {
-		snapshot.MayHaveNewCode = s.Course.MayHaveNewCode
+		snapshot.MayHaveNewCode, snapshot.OptionalReferences = s.Course.MayHaveNewCode, s.Course.OptionalReferences
 	}
 	for waiver, isGranted := range map[setup.Waiver]bool{
 		setup.Forced: s.Force, setup.AllowsNeutral: s.AllowNeutral, setup.AllowsMixedVersions: s.AllowMixedVersions, setup.ByHand: s.Fence == 0,

@@ -1,0 +1,120 @@
+package main
+
+import (
+	"encoding/json"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/control/run"
+	"github.com/bluegreen-go/bluegreen/internal/environments"
+	"github.com/bluegreen-go/bluegreen/internal/inventory"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// completeRelease deploys v2 to both colours, and reports whether the release has completed.
+func (f *testFleet) completeRelease(a *runningApply) bool {
+	for _, color := range sdk.Colors {
+		f.Upgrade(color, "v2")
+		if f.run("promote checkout"); !f.awaitOperator(a) {
+			break
+		}
+	}
+	a.end()
+	f.t.Logf("apply:\n%s", a.output.String())
+	return f.release().State.Status == run.Completed
+}
+
+func isGreen(id sdk.Identity) bool { return id.Color == sdk.Green }
+
+func TestMixedEnvironmentsWithAReason(t *testing.T) {
+	const code = "mixed-environments"
+	file := planWith(t, "")
+	for name, c := range map[string]struct {
+		prepare func(*testFleet)
+		want    string
+	}{
+		"declared": {func(f *testFleet) {
+			f.registerIn("order", isGreen)
+			f.report("order/blue", environments.Section, `["LIVE", "TEST"]`)
+		}, ""},
+		"released by an earlier version": {func(f *testFleet) {
+			f.completeRelease(f.startApply(file))
+			f.registerIn("order", isGreen)
+		}, warns},
+		"released, and all processes replaced": {func(f *testFleet) {
+			f.registerIn("order", isGreen)
+			f.completeRelease(f.startApply(file, "--force"))
+			time.Sleep(time.Minute)
+			restart := time.Now()
+			f.edit("order", func(r *sdk.Report) { r.Identity.Host, r.Identity.Start = "new-"+r.Identity.Host, restart })
+		}, warns},
+		"joined after the release": {func(f *testFleet) {
+			f.completeRelease(f.startApply(file))
+			time.Sleep(time.Minute)
+			f.start("order", sdk.Green, "v2")
+			f.registerIn("order", func(id sdk.Identity) bool { return id.PID == 200 })
+		}, refuses},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withFleet(t, func(t *testing.T, f *testFleet) {
+				c.prepare(f)
+				time.Sleep(time.Minute)
+				next := planWith(t, "release: r2")
+				expectEffect(t, "lint", f.effectInLint(code), c.want)
+				expectEffect(t, "plan", f.effectInPlan(code, next), c.want)
+				a := f.startApply(next)
+				if isWaiting := f.release() != nil && f.release().State.Status == run.Waiting; isWaiting == (c.want == refuses) {
+					t.Errorf("apply has drained blue: %t\n%s", isWaiting, a.output.String())
+				}
+			})
+		})
+	}
+}
+
+func TestReferenceWithoutAProviderMayBeIntended(t *testing.T) {
+	const gap = `[{"name": "shop.Coupons:1"}]`
+	olderSDK := func(references string) func(*testFleet) {
+		return func(f *testFleet) { f.report("order/green", inventory.Section, `{"references": [`+references+`]}`) }
+	}
+	for name, c := range map[string]struct {
+		plan    string
+		oldCode func(*testFleet)
+		isHeld  bool
+	}{
+		"the old code has the gap":     {oldCode: func(f *testFleet) { f.report("order/green", inventory.UnresolvedSection, gap) }},
+		"the plan declares it":         {plan: "optionalReferences: [shop.Coupons]", oldCode: olderSDK("")},
+		"an older SDK does not say":    {oldCode: olderSDK(`"shop.Coupons:1"`)},
+		"an older SDK has another one": {oldCode: olderSDK(`"shop.Coupons"`), isHeld: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			file := planWith(t, c.plan)
+			withFleet(t, func(t *testing.T, f *testFleet) {
+				f.report("order/blue", inventory.UnresolvedSection, gap)
+				c.oldCode(f)
+				isCompleted := f.completeRelease(f.startApply(file))
+				if doc, _ := sdk.ParseChannel(f.document()); isCompleted == c.isHeld || c.isHeld && doc.Share.Blue > 0 {
+					t.Errorf("got the share %+v, completed: %t; want the release held: %t", doc.Share, isCompleted, c.isHeld)
+				}
+			})
+		})
+	}
+}
+
+func TestTableNamesOnlyTheServiceWithItsOldProgram(t *testing.T) {
+	file := planWith(t, "")
+	withFleet(t, func(t *testing.T, f *testFleet) {
+		f.report("order", inventory.ProgramSection, `"linux/amd64 a"`)
+		f.edit("payment", func(r *sdk.Report) {
+			r.Sections = map[string][]json.RawMessage{inventory.ProgramSection: {json.RawMessage(`"linux/amd64 ` + r.Identity.Version + `"`)}}
+		})
+		if !f.completeRelease(f.startApply(file)) {
+			t.Fatal("the notice has stopped the release")
+		}
+		_, out, _ := f.run("status checkout")
+		if got := f.release().Facts.SameProgram; !slices.Equal(got, []string{"order"}) || strings.Count(out, "same program as before") != 1 {
+			t.Errorf("got %q and\n%s\nwant one note, for order", got, out)
+		}
+	})
+}
