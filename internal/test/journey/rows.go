@@ -28,7 +28,7 @@ func Rows() []Row {
 		adoptionRows(),
 		wiringRows(),
 		trainRows(),
-		[]Row{bystanderRow()},
+		[]Row{bystanderRow(), rehearsalRow()},
 	)
 }
 

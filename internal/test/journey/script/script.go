@@ -72,6 +72,7 @@ type Service struct {
 	Binlog    Binlog
 	Change    Change
 	Oversight Oversight
+	Mistake   Mistake
 	Intends   string // the value of BLUE_GREEN_INTENDED
 	// GetsEvery, if it is above 0, means that only requests whose number is a multiple of it reach the service.
 	GetsEvery int64

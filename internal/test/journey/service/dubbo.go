@@ -8,6 +8,7 @@ import (
 	"errors"
 	"net/netip"
 	"os"
+	"slices"
 	"time"
 
 	"dubbo.apache.org/dubbo-go/v3"
@@ -35,7 +36,7 @@ func (p *process) dubboInstance() (_ *dubbo.Instance, err error) {
 	}
 	address := netip.MustParseAddrPort(os.Getenv("LISTEN"))
 	nacos := []registry.Option{
-		registry.WithNacos(), registry.WithAddress(os.Getenv("BLUE_GREEN_NACOS_ADDR")), registry.WithNamespace(os.Getenv("BLUE_GREEN_REGISTRY_NAMESPACE")),
+		registry.WithNacos(), registry.WithAddress(registryAddress), registry.WithNamespace(os.Getenv("BLUE_GREEN_REGISTRY_NAMESPACE")),
 		registry.WithUsername(os.Getenv("BLUE_GREEN_NACOS_USERNAME")), registry.WithPassword(os.Getenv("BLUE_GREEN_NACOS_PASSWORD")),
 	}
 	metadata := dubbo.WithRemoteMetadata() // otherwise dubbo-go opens a port on all network interfaces
@@ -43,12 +44,21 @@ func (p *process) dubboInstance() (_ *dubbo.Instance, err error) {
 		nacos = append(nacos, registry.WithRegisterInterface())
 		metadata = func(*dubbo.InstanceOptions) {}
 	}
+	registries := func(o *dubbo.InstanceOptions) {
+		switch p.Mistake {
+		case script.TestGroup:
+			nacos = append(nacos, registry.WithGroup("TEST"))
+		case script.SecondRegistry, script.OtherRules:
+			dubbo.WithRegistry(append(slices.Clip(nacos), registry.WithID(otherNamespace), registry.WithNamespace(otherNamespace))...)(o)
+		}
+		dubbo.WithRegistry(nacos...)(o)
+	}
 	var wire protocol.ServerOption = protocol.WithTriple()
 	if p.Wire == script.DubboProtocol {
 		wire = protocol.WithDubbo()
 	}
 	sharedInstance, err = dubbo.NewInstance(metadata, dubbo.WithName(os.Getenv("BLUE_GREEN_SERVICE")), dubbo.WithLogger(logger.WithZap(), logger.WithLevel("error")),
-		dubbo.WithRegistry(nacos...), dubbo.WithProtocol(wire, protocol.WithIp(address.Addr().String()), protocol.WithPort(int(address.Port()))))
+		registries, dubbo.WithProtocol(wire, protocol.WithIp(address.Addr().String()), protocol.WithPort(int(address.Port()))))
 	return sharedInstance, err
 }
 
@@ -120,6 +130,9 @@ func dialDubbo(p *process) (call, error) {
 		return dialProtobuf(dialer, p.Next.Name)
 	case script.DubboProtocol:
 		opts = append(opts, client.WithProtocolDubbo())
+	}
+	if p.Mistake == script.WrongReference {
+		opts = append(opts, client.WithGroup("staging"))
 	}
 	if p.Next.Oversight == script.PlainClient {
 		opts = append(opts, client.WithURL("tri://"+p.NextAddress), client.WithIDL(constant.NONIDL)) //nolint:staticcheck // no registry tells the mode

@@ -83,6 +83,9 @@ func run() (err error) {
 	if p.ledger, err = os.OpenFile(p.Ledger, os.O_WRONLY|os.O_APPEND, 0); err != nil {
 		return err
 	}
+	if err := p.applyMistake(); err != nil {
+		return err
+	}
 	var opts []bluegreen.Option
 	if p.Adapter != script.Dubbo && p.Next.Adapter != script.Dubbo || p.Oversight == script.PlainReceiver {
 		opts = append(opts, bluegreen.WithoutAdapters()) // as if the program did not import rpc
