@@ -74,7 +74,7 @@ func (c *Counts) Check() error {
 		rate, hasLimit := maxRates[kind]
 		if !hasLimit {
 			problems = append(problems, fmt.Errorf("%s: the count has no limit; add it to maxRates", kind))
-		} else if limit := countLimit(c.stories, rate); c.byKind[kind] > limit {
+		} else if limit := CountLimit(c.stories, rate); c.byKind[kind] > limit {
 			problems = append(problems, fmt.Errorf("%s: in %d of %d stories; want at most %d", kind, c.byKind[kind], c.stories, limit))
 		}
 	}
@@ -86,13 +86,13 @@ func (c *Counts) String() string {
 	var table strings.Builder
 	fmt.Fprintf(&table, "%6s %6s\n", "count", "limit")
 	for _, kind := range sortedKeys(maxRates) {
-		fmt.Fprintf(&table, "%6d %6d %s\n", c.byKind[kind], countLimit(c.stories, maxRates[kind]), kind)
+		fmt.Fprintf(&table, "%6d %6d %s\n", c.byKind[kind], CountLimit(c.stories, maxRates[kind]), kind)
 	}
 	return table.String()
 }
 
-// countLimit returns the smallest count that n stories with the rate exceed less often than falseAlarmRate.
-func countLimit(n int, rate float64) int {
+// CountLimit returns the smallest count that n stories with the rate exceed less often than falseAlarmRate.
+func CountLimit(n int, rate float64) int {
 	logFactorial := func(k int) float64 {
 		value, _ := math.Lgamma(float64(k + 1))
 		return value

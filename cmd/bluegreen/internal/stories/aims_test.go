@@ -39,15 +39,12 @@ type aim struct {
 
 var aims = []aim{
 	{"outside event", drawOutsideEvent, timeUntilEnd, checkGoodCode},
-	{"late fault", drawLateFault, timeOnBadCode, checkLateFault},
+	{"late fault", drawLateFault("ramp=watched "), timeOnBadCode, checkLateFault(0)},
+	{"late fault with the default ramp", drawLateFault(""), timeOnBadCode, checkLateFault(unwatchedTime)},
 	{"misleading harm", drawMisleadingHarm, timeUntilEnd, checkMisleadingHarm},
 	{"busy moves", drawBusyMove, timeUntilEnd, checkMisleadingHarm},
 	{"outage without a witness", drawOutageWithoutWitness, timeUntilEnd, checkGoodCode},
-	{"fix", drawFix, timeUntilFixServes, func(t *testing.T, all *figures, _ map[string]*figures) {
-		if want := 40 * time.Second; all.longest() > want {
-			t.Errorf("got the first request after up to %v and the deployment, want %v", all.longest(), want)
-		}
-	}},
+	{"fix", drawFix, timeUntilFixServes, checkFix},
 	{"manual", drawFromManual, timeUntilEnd, func(t *testing.T, _ *figures, rows map[string]*figures) {
 		for _, row := range figureRows {
 			if f := rows[row.name]; f != nil {
@@ -66,13 +63,21 @@ func checkGoodCode(t *testing.T, all *figures, _ map[string]*figures) {
 	}
 }
 
-func checkLateFault(t *testing.T, all *figures, _ map[string]*figures) {
-	if all.ends[run.Aborted] < all.runs() || all.longest() > world.RecoveryLimit {
-		t.Errorf("got the ends %v after up to %v, want only aborts within %v", all.ends, all.longest(), world.RecoveryLimit)
-	}
-	for _, p := range all.prices {
-		if p.WithWitness >= p.Without {
-			t.Errorf("got the bad requests %+v, want fewer with a witness", p)
+// unwatchedTime is the end of a release in which a fault may begin unnoticed, as docs/known-limits.md says.
+const unwatchedTime = 25 * time.Second
+
+// checkLateFault wants an abort of each fault that begins earlier than a time before the end of the release.
+func checkLateFault(unwatched time.Duration) func(*testing.T, *figures, map[string]*figures) {
+	return func(t *testing.T, all *figures, _ map[string]*figures) {
+		excused := len(slices.DeleteFunc(slices.Clone(all.unnoticed), func(d time.Duration) bool { return d >= unwatched }))
+		if all.ends[run.Aborted]+excused < all.runs() || all.longest() > world.RecoveryLimit {
+			t.Errorf("got the ends %v after up to %v, and faults that went unnoticed for %v; want aborts within %v, except in the last %v",
+				all.ends, all.longest(), all.unnoticed, world.RecoveryLimit, unwatched)
+		}
+		for _, p := range all.prices {
+			if p.WithWitness >= p.Without {
+				t.Errorf("got the bad requests %+v, want fewer with a witness", p)
+			}
 		}
 	}
 }
@@ -103,21 +108,50 @@ func drawOutageWithoutWitness(t *testing.T, seed uint64) trial {
 	return trial{event, parse(t, smallFleet+"no-witness=true "+event+"/90s@"+moment)}
 }
 
-// drawLateFault returns code that becomes bad after the old code is drained, and early enough for the last watch.
-func drawLateFault(t *testing.T, seed uint64) trial {
-	r := rand.New(rand.NewPCG(seed, 2))
-	kind, rest := take(seed, "fails", "flaky", "slow", "hangs", "crashes")
-	moment, _ := take(rest+seed%5, "out-green", "deploy-green", "share-green", "last-watch")
-	deploy := []string{"script", "slow"}[r.IntN(2)]
-	return trial{kind, parse(t, fmt.Sprintf("%sramp=watched deploy=%s bad:order-%s@%s+%v", smallFleet, deploy, kind, moment, between(r, 0, 5)))}
+// drawLateFault returns code that becomes bad after the old code is drained. With ramp=watched, that is early enough for
+// the last watch.
+func drawLateFault(settings string) func(*testing.T, uint64) trial {
+	return func(t *testing.T, seed uint64) trial {
+		r := rand.New(rand.NewPCG(seed, 2))
+		kind, rest := take(seed, "fails", "flaky", "slow", "hangs", "crashes")
+		moment, _ := take(rest+seed%5, "out-green", "deploy-green", "share-green", "last-watch")
+		deploy := []string{"script", "slow"}[r.IntN(2)]
+		return trial{kind, parse(t, fmt.Sprintf("%s%sdeploy=%s bad:order-%s@%s+%v", smallFleet, settings, deploy, kind, moment, between(r, 0, 5)))}
+	}
 }
 
-// drawFix returns a release that replaces an aborted one.
+// fixRow is an urgent release, with the longest time from its apply to its first request, apart from the deployment.
+type fixRow struct {
+	name, story string
+	drain       string // a line of the plan
+	limit       time.Duration
+}
+
+// A release waits for the baseline and the load test, also if the old code fails. docs/response.md has the times.
+var fixRows = []fixRow{
+	{"after an abort", "bad:order-fails@start replace@aborted+5s", "", 40 * time.Second},
+	{"after an abort of flaky code", "bad:order-flaky@start replace@aborted+5s", "", 40 * time.Second},
+	{"the old code fails", "broken=", "", 130 * time.Second},
+	{"the old code fails, short drain", "broken=", "drain: {steps: [25]}\n", 60 * time.Second},
+}
+
 func drawFix(t *testing.T, seed uint64) trial {
-	row, _ := take(seed, "fails", "flaky")
-	s := parse(t, smallFleet+"ramp=production bad:order-"+row+"@start replace@aborted+5s")
-	s.Until = "serve-v3"
-	return trial{row, s}
+	row, rest := take(seed, fixRows...)
+	percent, _ := take(rest, "20", "50", "100")
+	s := parse(t, smallFleet+strings.Replace(row.story, "broken=", "broken="+percent, 1))
+	s.Plan, s.Until = "ramp: {startRate: 1, steps: doubling, hold: auto}\n"+row.drain, "serve-v2"
+	if len(s.Events) > 0 {
+		s.Until = "serve-v3"
+	}
+	return trial{row.name, s}
+}
+
+func checkFix(t *testing.T, _ *figures, rows map[string]*figures) {
+	for _, row := range fixRows {
+		if f := rows[row.name]; f != nil && f.longest() > row.limit {
+			t.Errorf("%s: got the first request after up to %v and the deployment, want %v", row.name, f.longest(), row.limit)
+		}
+	}
 }
 
 // drawFromManual returns the rows of docs/verdict.md in turn: those that must stop, and good code.
@@ -139,11 +173,15 @@ func timeOnBadCode(r world.Result) time.Duration {
 
 // timeUntilFixServes returns the time from the last apply to the first call of its code, without its deployment.
 func timeUntilFixServes(r world.Result) time.Duration {
-	servedAt, hasServed := r.Moments["serve-v3"]
+	appliedAt, isReplaced := r.Moments["replace"]
+	servedAt, hasServed := r.Moments["serve-v2"]
+	if isReplaced {
+		servedAt, hasServed = r.Moments["serve-v3"]
+	}
 	if !hasServed {
 		return time.Hour // the end of each story
 	}
-	return r.TimeWithoutDeployments(r.Moments["replace"], servedAt, 1)
+	return r.TimeWithoutDeployments(appliedAt, servedAt, 1)
 }
 
 func (a aim) measure(t *testing.T) {

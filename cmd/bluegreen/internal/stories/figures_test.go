@@ -86,6 +86,8 @@ type figures struct {
 	harms  []int
 	times  []time.Duration
 	prices []world.Price
+	// unnoticed has the time from the first harm to the end of each release that has completed with bad code.
+	unnoticed []time.Duration
 }
 
 func (f *figures) add(r world.Result, took time.Duration) {
@@ -95,6 +97,9 @@ func (f *figures) add(r world.Result, took time.Duration) {
 	f.ends[r.Record.State.Status]++
 	f.harms = append(f.harms, r.Harmed)
 	f.times = append(f.times, took)
+	if r.Record.State.Status == run.Completed && r.FirstHarm > 0 {
+		f.unnoticed = append(f.unnoticed, timeUntilEnd(r)-r.FirstHarm)
+	}
 	if r.Price != nil {
 		f.prices = append(f.prices, *r.Price)
 	}

@@ -11,10 +11,11 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/run"
+	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 	"github.com/bluegreen-go/bluegreen/internal/test/world"
 )
 
-var trainsFlag = flag.Uint64("trains", 0, "trains for each aim of TestTrainAims, from -seed on")
+var trainsFlag = flag.Uint64("trains", soak.Pick[uint64](0, 10), "trains for each row of TestTrainAims and TestTrainPace, from -seed on")
 
 // largeTrain is the cheapest system of thirty services in which each hold has enough requests.
 const largeTrain = "train=30 processes=1 rate=6 unattended=true "
@@ -74,7 +75,7 @@ func timeToLeave(r world.Result) time.Duration {
 // TestTrainAims measures whether the gate judges the changes of a release, and nothing else.
 func TestTrainAims(t *testing.T) {
 	if *trainsFlag == 0 {
-		t.Skip("rates need many runs: set -trains")
+		t.Skip("rates need many runs: set -trains, or run make soak")
 	}
 	var seeds []uint64
 	for i := range *trainsFlag {

@@ -1,6 +1,7 @@
 package stories
 
 import (
+	"errors"
 	"fmt"
 	"math"
 	"net/http"
@@ -36,7 +37,7 @@ func newShop(t *testing.T, services int, story, bad string) world.Story {
 // runTrains runs a train for each seed of the flags.
 func runTrains(t *testing.T, row string, s world.Story) (all []world.Result) {
 	if *trainsFlag == 0 {
-		t.Skip("medians need many runs: set -trains")
+		t.Skip("medians need many runs: set -trains, or run make soak")
 	}
 	for i := range *trainsFlag {
 		all = append(all, runTrain(t, row, s, *seedFlag+i))
@@ -59,34 +60,34 @@ func medianBetween(t *testing.T, trains []world.Result, from, to string) time.Du
 	return median(times)
 }
 
-// TestTrainPace measures the figures of a train in docs/performance.md.
+// TestTrainPace measures the figures of a train in docs/performance.md, and fails if they have become worse. Each
+// limit is the median on that page, with room for the chance in ten runs.
 func TestTrainPace(t *testing.T) {
-	for _, services := range []int{shopServices, 100} {
-		t.Run(fmt.Sprint("good-", services), func(t *testing.T) { measureGoodShop(t, services) })
-	}
-	t.Run("hotfix", measureHotfix)
-	for _, service := range []string{"catalog", "voucher", "wallet"} { // 19, 0.7 and 0.1 calls a second
-		t.Run("bad-"+service, func(t *testing.T) { measureBadService(t, service) })
-	}
+	t.Run("good-32", func(t *testing.T) { measureGoodShop(t, shopServices, 14*time.Minute) })
+	t.Run("good-100", func(t *testing.T) { measureGoodShop(t, 100, 16*time.Minute) })
+	t.Run("hotfix", func(t *testing.T) { measureHotfix(t, 270*time.Second) })
+	t.Run("bad-catalog", func(t *testing.T) { measureBadService(t, "catalog", 20, 0) })  // 19 calls a second
+	t.Run("bad-voucher", func(t *testing.T) { measureBadService(t, "voucher", 24, 0) })  // 0.7
+	t.Run("bad-wallet", func(t *testing.T) { measureBadService(t, "wallet", 12, 0.05) }) // 0.1, see docs/known-limits.md
 }
 
-func measureGoodShop(t *testing.T, services int) {
-	const aim = 12 * time.Minute
+func measureGoodShop(t *testing.T, services int, limit time.Duration) {
 	s := newShop(t, services, "", "")
 	s.Shop.Preview = 2 * time.Minute
 	trains := runTrains(t, fmt.Sprint("good-", services), s)
 	took := medianBetween(t, trains, "start", "completed")
-	if took > aim {
-		t.Errorf("got %v, want at most %v", took, aim)
+	if took > limit {
+		t.Errorf("got %v, want at most %v", took, limit)
 	}
 	for i, when := range []string{"soon after the start", "with measured traffic"} {
-		var forecasts []time.Duration
+		var shortest, longest []time.Duration
 		for _, r := range trains {
-			forecasts = append(forecasts, forecastIn(t, r, i))
+			from, to := forecastIn(t, r, i)
+			shortest, longest = append(shortest, from), append(longest, to)
 		}
-		t.Logf("forecast %s: median %v of %v", when, median(forecasts), forecasts)
-		if math.Abs(median(forecasts).Seconds()/took.Seconds()-1) > 0.25 {
-			t.Errorf("want the forecast %s within a quarter of %v", when, took)
+		t.Logf("forecast %s: medians %v to %v", when, median(shortest), median(longest))
+		if took < median(shortest) || took > median(longest) {
+			t.Errorf("want %v within the forecast %s", took, when)
 		}
 	}
 	if services == shopServices {
@@ -94,17 +95,18 @@ func measureGoodShop(t *testing.T, services int) {
 	}
 }
 
-// forecastIn returns the result of one of the commands plan in a story.
-func forecastIn(t *testing.T, r world.Result, index int) time.Duration {
-	found := regexp.MustCompile(`duration: likely (\w+)`).FindAllStringSubmatch(r.Journal, -1)
+// forecastIn returns the range that one of the commands plan has printed in a story.
+func forecastIn(t *testing.T, r world.Result, index int) (from, to time.Duration) {
+	found := regexp.MustCompile(`duration: likely (\w+) to (\w+)`).FindAllStringSubmatch(r.Journal, -1)
 	if len(found) <= index {
 		t.Fatalf("got %d forecasts, want more than %d", len(found), index)
 	}
-	d, err := time.ParseDuration(found[index][1])
-	if err != nil {
+	from, fromErr := time.ParseDuration(found[index][1])
+	to, toErr := time.ParseDuration(found[index][2])
+	if err := errors.Join(fromErr, toErr); err != nil {
 		t.Fatal(err)
 	}
-	return d
+	return from, to
 }
 
 // compareWithRollingRelease watches each layer for as long as the plan compares the new code with the old, for the
@@ -123,8 +125,7 @@ func compareWithRollingRelease(t *testing.T, byPlan, rampTime, comparedTime time
 	}
 }
 
-func measureHotfix(t *testing.T) {
-	const aim = 5 * time.Minute
+func measureHotfix(t *testing.T, limit time.Duration) {
 	s := newShop(t, shopServices, "unattended=false hotfix:price@waiting+1s", "")
 	s.Plan, s.Until = "ramp: {startRate: 1, steps: doubling, hold: auto}\nverify: {manual: true}\n", "accept-fix"
 	trains := runTrains(t, "hotfix", s)
@@ -133,21 +134,27 @@ func measureHotfix(t *testing.T) {
 			t.Errorf("got the question %q, want the acceptance", r.Record.State.Why)
 		}
 	}
-	if got := medianBetween(t, trains, "replace", s.Until); got > aim {
-		t.Errorf("got %v, want at most %v", got, aim)
+	if got := medianBetween(t, trains, "replace", s.Until); got > limit {
+		t.Errorf("got %v, want at most %v", got, limit)
 	}
 }
 
-func measureBadService(t *testing.T, service string) {
+// measureBadService limits the median of the failed requests, and the part of the releases that pass.
+func measureBadService(t *testing.T, service string, maxHarmed int, missRate float64) {
 	s := newShop(t, shopServices, "", service)
 	s.Until = "deploy-green"
 	var all figures
+	missed := 0
 	for _, r := range runTrains(t, "bad-"+service, s) {
 		all.add(r, timeUntilEnd(r))
 		got := r.Record.State
 		if isStopped := got.Status == run.Aborted || got.IsAsking; !isStopped || !strings.Contains(got.Why, service) {
-			t.Errorf("got %+v, want a stop that names %s while the old code runs", got, service)
+			t.Logf("no stop that names %s while the old code runs: %+v", service, got)
+			missed++
 		}
 	}
 	t.Logf("completed | aborted | asked | bad requests | time: %v", &all)
+	if limit := world.CountLimit(all.runs(), missRate); missed > limit || median(all.harms) > maxHarmed {
+		t.Errorf("got %d releases without a stop and a median of %d bad requests, want at most %d and %d", missed, median(all.harms), limit, maxHarmed)
+	}
 }
