@@ -27,7 +27,7 @@ import (
 
 // Limits for the retries of a refused write.
 const (
-	mappingRetryTimeout    = 5 * time.Second       // no more retries of a refused write after this time
+	mappingRetryTimeout    = 5 * time.Second       // from the first refusal of a write to its last retry
 	firstMappingRetryDelay = 50 * time.Millisecond // before the first retry; doubled for each further one
 )
 
@@ -55,14 +55,17 @@ func NewMapping(inner mapping.ServiceNameMapping, client *sdk.Client) mapping.Se
 
 // Map stores that the application of the URL provides its interface.
 func (m retryingMapping) Map(url *common.URL) (err error) {
-	began := time.Now()
+	var firstRefusal time.Time
 	for delays := (backoff.Policy{First: firstMappingRetryDelay, Max: mappingRetryTimeout}).Start(); ; {
 		err = m.ServiceNameMapping.Map(url)
 		if err == nil {
 			go m.verify(url.Clone())
 			return nil
 		}
-		if time.Since(began) > mappingRetryTimeout {
+		if firstRefusal.IsZero() { // the first write may have waited long for Nacos, together with its rival
+			firstRefusal = time.Now()
+		}
+		if time.Since(firstRefusal) > mappingRetryTimeout {
 			return err
 		}
 		m.client.Logger().Warn("bluegreen: failed to publish the interface-to-application mapping; retrying", "interface", url.GetParam(constant.InterfaceKey, ""), "error", err)
