@@ -74,7 +74,7 @@ var mutants = []mutant{
 	{
 		name: "the timeline says that users are well",
 		insertions: []insertion{
-			{"control/run/internal/account/users.go", "users", "return timeline.Users{State: timeline.AsBefore}"},
+			{"control/run/internal/account/users.go", "users", "return timeline.Users{State: timeline.AsBefore}, bystanders"},
 		},
 		args: []string{"-test.run=TestRandomStories", "-n=2", "-shrink=false", "-story=processes=1 unattended=true bad:stock-fails@deploy-green"},
 		want: []string{"timeline is untrue"},
