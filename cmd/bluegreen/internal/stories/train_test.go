@@ -15,7 +15,7 @@ func TestReleaseNights(t *testing.T) {
 	}{
 		"hotfix":             {"bad:stock-fails@start hotfix:stock@aborted", run.Completed, `NOTE\n.* stock +2\.10 +2\.30 +instead of 2\.20`},
 		"left behind":        {"bad:stock-nostart@start leave:stock@deploy-blue+150s", run.Completed, `not started on blue yet: stock; to continue without stock`},
-		"left, then amended": {"leave:stock@out-green+2.7s join:coupon@replace+55s", run.Completed, `coupon .*joins the channel\n.* stock +2\.10 +2\.10 +leaves the release, so its old code replaces 2\.20`},
+		"left, then amended": {"leave:stock@deploy-green+500ms join:coupon@replace+35s", run.Completed, `coupon .*joins the channel\n.* stock +2\.20 +2\.10 +leaves the release, so its old code replaces 2\.20`},
 		"joins":              {"join:coupon@share-blue undo@completed+30s", run.GivenUp, `coupon +6\.10 +6\.20 .*joins the channel`},
 		"later change":       {"patch:order@completed+10s undo@completed+1m", run.Completed, `order went from "1\.10" to "1\.20", and now runs "1\.40"`},
 		"withdrawn":          {"leave:stock@share-blue get@completed+5s", run.Completed, `\| stock \| 2\.10 \| 2\.10 \|.* its old code replaces 2\.20`},
