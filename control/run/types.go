@@ -54,8 +54,9 @@ const (
 	Prefix = recordstore.Prefix
 	// RunnersPrefix + channel is the ID of the document with the heartbeats of the processes that run it.
 	RunnersPrefix = lease.RunnersPrefix
-	// LastChance is the warning for [Record.IsLastChanceToAbort].
-	LastChance = record.LastChance
+	// LastChance is the warning for [Record.IsLastChanceToAbort] after the last manual step. The field LastChance of
+	// [Record.Timeline] has a warning that also fits before it.
+	LastChance = "last chance to abort: the old code will be replaced without another confirmation"
 )
 
 // OperatorInputs lists the inputs that [Runner.Submit] accepts from operators.
