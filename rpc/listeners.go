@@ -42,7 +42,7 @@ func (in *Installed) onListenerChange(failure error) {
 	defer client.Recheck()
 	if failure == nil {
 		if err := in.registrations.flush(); err != nil && !in.isStopping.Load() {
-			client.Logger().Error("bluegreen: failed to register", "error", err)
+			client.Logger().Error("bluegreen: the server listens now, but its registration in Nacos has failed, so callers cannot find it; remove the cause, and restart this process", "error", err)
 		}
 		return
 	}
