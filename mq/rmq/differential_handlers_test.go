@@ -186,7 +186,7 @@ var faultScenarios = []scenario{
 	{name: "end with a broker down", server: []rocketmq.Option{rocketmq.WithBrokers(2)}, want: "<nil>", run: func(r *scenarioRun) string {
 		pulled := make(chan struct{}, 100)
 		r.server.Control(rocketmq.Pull, func(request rocketmq.Request) rocketmq.Verdict {
-			if request.Conn.Broker == "broker-b" {
+			if request.Conn.Broker == "broker-b" && request.Fields["queueId"] == "0" { // queue -1 only checks the group
 				pulled <- struct{}{}
 			}
 			return rocketmq.Verdict{}

@@ -37,12 +37,13 @@ func startPositionScenario(opts ...consumer.Option) func(*scenarioRun) string {
 	}
 }
 
-// firstPull returns a channel that receives the first pull of the topic orders.
+// firstPull returns a channel that receives the first pull of queue 0 of the topic orders. An earlier pull, of
+// queue -1, only checks that the group exists.
 func firstPull(r *scenarioRun) <-chan rocketmq.Request {
 	pulled := make(chan rocketmq.Request, 1)
 	var once sync.Once
 	r.server.Control(rocketmq.Pull, func(request rocketmq.Request) rocketmq.Verdict {
-		if request.Fields["topic"] == "orders" && request.Fields["consumerGroup"] == r.group() {
+		if request.Fields["topic"] == "orders" && request.Fields["queueId"] == "0" && request.Fields["consumerGroup"] == r.group() {
 			once.Do(func() { pulled <- request })
 		}
 		return rocketmq.Verdict{}
