@@ -79,7 +79,7 @@ func (p *pipeline) cancelIn(phase, step, version string) {
 	job := p.start(step, version)
 	begun := regexp.MustCompile(`(?m)^[✓▶] +\d+ +` + phase)
 	p.await("the release is "+phase, func() error {
-		out, _ := p.command(p.t.Context(), "bluegreen", "status", channel).Output() // the exit code repeats the status
+		out, _ := p.command(p.t.Context(), "bluegreen", "status", channel, "--verbose").Output() // the exit code repeats the status
 		if !begun.Match(out) || strings.Contains(string(out), "no process runs") {
 			return fmt.Errorf("its status is\n%s", out)
 		}
