@@ -31,12 +31,12 @@ func acceptQuietServices(j *Journey) {
 	j.must(err)
 	_, err = script.Order(j.t.Context(), &http.Client{Transport: headerTransport(header)}, j.Address, testersWork)
 	j.must(err)
-	j.awaitStatusText(`for 1 of 3 changed services; 4 of 11 operations`, `order +v1 +v2 +0 +0 +no-evidence +tried only by testers`)
+	j.awaitStatusText(`for 1 of 3 changed services; 4 of 11 operations`, `order +v1 +v2 +0 +0 +no-evidence +same program as before; tried only by testers`)
 
 	j.Do("promote", channel)
 	apply.ExpectExit(0)
 	j.Do("report", channel)
-	j.expectOutput("report", "for 1 of 3 changed services", "| stock | v1 | v2 | 0 | 0 | no-evidence | tried only by testers |", "no baseline for the failures of order, stock")
+	j.expectOutput("report", "for 1 of 3 changed services", "| stock | v1 | v2 | 0 | 0 | no-evidence | same program as before; tried only by testers |", "no baseline for the failures of order, stock")
 }
 
 // awaitStatusText blocks until the output of status matches all patterns.
