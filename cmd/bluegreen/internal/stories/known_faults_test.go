@@ -15,7 +15,7 @@ var knownFaults = []struct {
 	name, story string
 	promise     string                  // the only one that may break
 	missesAim   func(world.Result) bool // replaces promise for an aim that the judge does not know
-	seed        uint64                  // with which the story has shown the fault; 0: it is too rare to find one
+	seed        uint64                  // with which the story has shown the fault
 	shows       func(*testing.T) bool   // replaces story for a fault of the stories themselves
 	fault       string
 	isSlow      bool // only make soak has the time to show it
@@ -31,9 +31,9 @@ var knownFaults = []struct {
 		fault:   "slow old code keeps the first share of a witness for over 30 s",
 	},
 	{
-		name: "half of 70 percent", story: "services=1 processes=1 rate=40 capacity=28 errors=0.1 ramp=production unattended=true",
+		name: "half of 70 percent", story: "services=1 processes=1 rate=10 capacity=7 errors=0.1 ramp=production unattended=true", seed: 2,
 		promise: "a half that is too small kept its load",
-		fault:   "the load test sometimes misses a half that carries 70 % of the traffic",
+		fault:   "with few requests, the load test can miss a half that carries 70 % of them",
 	},
 	{
 		name: "small half that already fails", story: "processes=1 rate=10 capacity=7 errors=14 unattended=true", seed: 1,
@@ -52,9 +52,9 @@ var knownFaults = []struct {
 }
 
 // maxKnownFaultRuns is how often a story must keep its promise before its fault counts as mended. A seed does not fix the
-// order of goroutines, so it cannot make a fault certain. Chance hides one that shows in a quarter of the runs
-// about once in 100,000 tests.
-const maxKnownFaultRuns = 40
+// order of goroutines, so it cannot make a fault certain. Chance hides one that shows in a tenth of the runs
+// about once in 40,000 tests.
+const maxKnownFaultRuns = 100
 
 // TestKnownFaults never passes a story. It skips the story while the fault is as described, and fails otherwise.
 func TestKnownFaults(t *testing.T) {
@@ -68,9 +68,6 @@ func TestKnownFaults(t *testing.T) {
 					t.Fatalf("got no sign of the fault %q; if it is mended, remove its row", tt.fault)
 				}
 				t.Skipf("known fault: %s", tt.fault)
-			}
-			if tt.seed == 0 {
-				t.Skipf("known fault, too rare for a test of its mend: %s", tt.fault)
 			}
 			for seed := tt.seed; seed < tt.seed+maxKnownFaultRuns; seed++ {
 				r := world.Run(t, runCommand, parse(t, tt.story), seed)
