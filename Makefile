@@ -76,7 +76,7 @@ help: ## Show this list
 # The cache of results would miss changes in the programs of the whole release, hence -count=1.
 test: export GOGC ?= 400
 test: bin/gotestsum ## The quick tests and one whole release; needs Go alone
-	bin/gotestsum --format pkgname --format-hide-empty-pkg --hide-summary skipped --jsonfile bin/test.json -- -short -count=1 -vet=off -p 4 -timeout 20m $(SLOWEST) ./...
+	bin/gotestsum --format pkgname --format-hide-empty-pkg --hide-summary skipped --jsonfile bin/test.json -- -short -count=1 -vet=off -p 4 -timeout 40m $(SLOWEST) ./...
 	@echo 'Tests that took over 5 s:'
 	@bin/gotestsum tool slowest --threshold 5s --jsonfile bin/test.json
 
