@@ -1,6 +1,7 @@
 package journey
 
 import (
+	"errors"
 	"fmt"
 	"io/fs"
 	"maps"
@@ -38,11 +39,30 @@ func (m *monitored) releaseWithAllGates() {
 	if len(gates) != len(faultsByGate) {
 		m.t.Fatalf("got the gates %v, want those of %v", gates, faultsByGate)
 	}
-	m.release(New, Pace{Ramp: m.readmeRamp(), Services: "gates:\n" + strings.Join(slices.Sorted(maps.Values(gates)), "")})
+	// A certificate ends with its deployment, which could be over between two reads of `bluegreen metrics`.
+	m.replaceScript(strings.Replace(m.read("deploy.sh"), "\n", "\ntouch drained; until [ -e scraped ]; do sleep 1; done\n", 1))
+	apply := m.Apply(New, Pace{Ramp: m.readmeRamp(), Services: "gates:\n" + strings.Join(slices.Sorted(maps.Values(gates)), "")}, "--fail-fast")
+	m.awaitCertificate()
+	m.write("scraped", "")
+	apply.ExpectExit(0)
+	m.ExpectDeployed(New)
 	m.checkDashboard()
 	if got := m.firedAlerts(); len(got) > 0 {
 		m.t.Errorf("got the alerts %q, want none", got)
 	}
+}
+
+// awaitCertificate blocks until the deployment script has begun, and Prometheus has seen the certificate.
+func (m *monitored) awaitCertificate() {
+	m.await("Prometheus has a certificate", func() error {
+		if _, err := os.Stat(m.path("drained")); err != nil { // before that, Prometheus may still be starting
+			return err
+		}
+		if len(m.querySeries("bluegreen_certificate_timestamp_seconds")) == 0 {
+			return errors.New("it has no such series")
+		}
+		return nil
+	})
 }
 
 // stopByGate turns the gate health off, because that would abort first. The ramp of the README needs that gate,
