@@ -9,14 +9,17 @@ import (
 )
 
 func TestReleaseFindsTheCauseOfHarm(t *testing.T) {
+	// One half cannot carry this rush, and both together can. At the rate of smallFleet, both would still refuse 4 % of it
+	// in bursts, and chance would decide the end; TestAims measures how often that aborts good code.
+	const rush = "rate=20 capacity=40 rush:150"
 	for _, tt := range []struct {
 		name, story string
 		want        run.Status
 		move        string // in the journal
 		deployments int
 	}{
-		{"rush at full load", "capacity=12 rush:150/90s@drain-green", run.Completed, "the traffic has fallen", 2},
-		{"rush in the ramp", "capacity=12 rush:200/1m@share-blue", run.Completed, "green suffers at a load that no half has carried", 2},
+		{"rush at full load", rush + "/90s@drain-green", run.Completed, "the traffic has fallen", 2},
+		{"rush in the ramp", rush + "/1m@share-blue", run.Completed, "green suffers at a load that no half has carried", 2},
 		{"outage in the load test", "database:100/30s@load-test+16s", run.Completed, "the harm has ended", 2},
 		{"short outage in the last watch", "database:100/30s@last-watch+3s", run.Completed, "worse than before the release", 2},
 		{"long outage in the last watch", "database:100/2m@last-watch+3s", run.Completed, "as a witness", 4},
