@@ -18,7 +18,7 @@ func TestAdviceCompletesGoodCodeAndTakesBadCodeBack(t *testing.T) {
 		says  string
 	}{
 		"a bystander fails":       {"train=5 stale:pay@share-blue", run.Completed, `(?s)users: worse .* nothing to do with it: pay.*next: bluegreen promote`},
-		"a database fails":        {"database:50/100s@drain-green", run.Completed, `next: bluegreen get shop \(do not promote yet`},
+		"a database fails":        {"database:50/100s@waiting", run.Completed, `next: bluegreen get shop \(do not promote yet`},
 		"the code fails late":     {"bad:stock-fails@waiting", run.GivenUp, `next: bluegreen rollback`},
 		"the code is slow late":   {"bad:stock-slow@waiting", run.GivenUp, `next: bluegreen rollback`},
 		"the code stalls in work": {"work=messages bad:stock-stalls@waiting", run.GivenUp, `next: bluegreen rollback`},
