@@ -11,6 +11,8 @@ const (
 	nameEnding = `(?:password|passwd|passphrase|secret|token|credentials?|authorization|webhook(?:_url)?|(?:api|access|secret|private)-?key|_(?:key|key_base|pass|pwd|auth))`
 	// wholeName matches all of such a name.
 	wholeName = `[\w.-]*` + nameEnding
+	// variableName also matches a name that continues, such as DB_PASSWORD_PROD.
+	variableName = wholeName + `(?:_\w*|\d*)`
 	// codeName matches the names that are secrets also in the middle of a sentence. "invalid token: expired" has none.
 	codeName = `(?:password|passwd|passphrase|\w[_.-]?(?:secret|token)|(?:api|access|secret|private)[_-]?key)`
 	// word matches a value without quotes. It leaves out the punctuation after the value.
@@ -19,6 +21,19 @@ const (
 	quotedOrWord = `"(?:[^"\\\n]|\\.)+"|'[^'\n]+'|` + word
 	// scheme matches the word before the credentials in a header.
 	scheme = `(?:(?:basic|bearer|token) +)?`
+	// escapedString matches a string of JSON inside another string.
+	escapedString = `\\"[^"\n]+?\\"`
+	// itemGap matches the text between two items of a list: in JSON, Python or YAML.
+	itemGap = `(?:\\?["']?,\s*|["']?[ \t]*\n[ \t]*- +)`
+	// argumentStart and argumentGap match the text before and after a flag, in a command line or a list of arguments.
+	argumentStart = `(?:^|[\s\["',])`
+	argumentGap   = `(?:` + itemGap + `| +)`
+	// argument matches one argument of a command, or one value of a mapping.
+	argument = escapedString + `|` + quotedOrWord
+	// notAFlag matches an argument that does not begin with a hyphen.
+	notAFlag = `\\"[^"\n-][^"\n]*?\\"|"[^"\n-](?:[^"\\\n]|\\.)*"|'[^'\n-][^'\n]*'|[^\s"'\\-](?:[^\s"']*[^\s"',\]])?`
+	// secretFlag matches a flag whose value is a secret.
+	secretFlag = `--?(?:` + wholeName + `|pass)`
 )
 
 // nameHints has a part of each alternative of nameEnding.
@@ -54,19 +69,35 @@ var forms = []form{
 	{nameHints, hideValue(`(?i)((?:` + codeName + `: +|[{,] *` + wholeName + `: +)` + scheme + `|authorization: *(?:basic|bearer|token) +)(` + quotedOrWord + `)`)},
 	// Go prints structs and maps without a space after the colon. Outside of brackets, that is a host and its port.
 	{nameHints, within(`[{\[].*[}\]]`, hideValue(`(?i)([{\[ ]`+wholeName+`:\[?`+scheme+`)(`+quotedOrWord+`)`))},
+	{[]string{"authorization"}, replace(`(?i)(authorization: *(?:basic|bearer|token) +)[\w.~+/=-]+`, "${1}"+mask)},
+	// A variable of a pod has its name and its value in two fields.
+	{nameHints, hideValue(`(?im)(^[ \t<>+-]*name: +["']?` + variableName + `["']?[ \t]*\n[ \t<>+-]*value: +)([^\s|>].*)`)},
+	{nameHints, hideValue(`(?i)(\bname\\?["']?: *\\?["']?` + variableName + `\\?["']?(?:,\s*| )\\?["']?value\\?["']?: *)(` + argument + `)`)},
 
 	// The flags of all commands, and the short flags of common ones.
-	{nameHints, hideValue(`(?i)((?:^|[\s\[])--?(?:` + wholeName + `|pass) +)("[^"\n]+"|'[^'\n]+'|[^\s"'-](?:[^\s"']*[^\s"';,)}\]])?)`)},
-	{[]string{"curl"}, within(command(`curl`), hideValue(`(\s(?:-[fksSLvi]*[uU] *|--(?:proxy-)?user[ =]))(`+quotedOrWord+`)`))},
+	{nameHints, hideValue(`(?i)((?:^|[\s\[])` + secretFlag + ` +)("[^"\n]+"|'[^'\n]+'|[^\s"'-](?:[^\s"']*[^\s"';,)}\]])?)`)},
+	{nameHints, within(`(?m)\[[^\]]*(?:\].*)?|(?:^[ \t]*- .*\n?)+`, hideValue(`(?i)(`+argumentStart+secretFlag+itemGap+`)(`+notAFlag+`)`))},
+	{[]string{"curl"}, within(command(`curl`), hideValue(`(`+argumentStart+`(?:-[fksSLvi]*[uU]`+argumentGap+`?|--(?:proxy-)?user(?:=|`+argumentGap+`)))(`+argument+`)`))},
 	{[]string{"mysql", "mariadb"}, within(command(`(?:mysql|mariadb)[a-z-]*`), hideValue(`(\s-p)(`+quotedOrWord+`)`))},
-	{[]string{"redis-cli"}, within(command(`redis-cli`), hideValue(`(\s-a +)(`+quotedOrWord+`)`))},
-	{[]string{"login", "mongo"}, within(command(`(?:login|mongo(?:sh|dump|restore)?)`), hideValue(`(\s-p +)(`+quotedOrWord+`)`))},
-	{[]string{"sshpass"}, hideValue(`(\bsshpass +-p *)(` + quotedOrWord + `)`)},
+	// A list, and the trace of a shell, have the quotes around the flag and its value.
+	{[]string{"mysql", "mariadb"}, within(command(`(?:mysql|mariadb)[a-z-]*`), replace(`('-p)[^'\n]+|("-p)[^"\\\n]+`, "${1}${2}"+mask))},
+	{[]string{"redis-cli"}, within(command(`redis-cli`), hideFlag(`-a`))},
+	{[]string{"login", "mongo"}, within(command(`(?:login|mongo(?:sh|dump|restore)?)`), hideFlag(`-p`))},
+	{[]string{"sshpass"}, hideValue(`(\bsshpass` + argumentGap + `\\?["']?-p` + argumentGap + `?)(` + argument + `)`)},
 }
 
-// command returns the pattern of a program with its arguments, which may continue after a backslash.
+// command returns the pattern of a program with its arguments: a list, or a line that may continue after a backslash.
 func command(program string) string {
-	return `\b` + program + ` (?:\\\n|"[^"\n]*"|'[^'\n]*'|[^\s|&][|&]|[^\n|&])*`
+	const (
+		line = ` (?:\\\n|"[^"\n]*"|'[^'\n]*'|[^\s|&][|&]|[^\n|&])*`
+		list = `\\?["']?(?:,\s*(?:` + argument + `)|[ \t]*\n[ \t]*- .*)+`
+	)
+	return `\b` + program + `(?:` + list + `|` + line + `)`
+}
+
+// hideFlag replaces the argument after a flag.
+func hideFlag(flag string) func(string) string {
+	return hideValue(`(` + argumentStart + flag + argumentGap + `)(` + argument + `)`)
 }
 
 func replace(pattern, replacement string) func(string) string {
@@ -93,6 +124,8 @@ func hideValue(pattern string) func(string) string {
 			from, to := match[4], match[5]
 			if quote := text[from]; to-from > 2 && text[to-1] == quote && (quote == '"' || quote == '\'') {
 				from, to = from+1, to-1
+			} else if value := text[from:to]; len(value) > 4 && strings.HasPrefix(value, `\"`) && strings.HasSuffix(value, `\"`) {
+				from, to = from+2, to-2
 			}
 			if !reference.MatchString(text[from:to]) {
 				hidden.WriteString(text[end:from] + mask)

@@ -47,12 +47,15 @@ var secretVariable = regexp.MustCompile(`(?i)` + nameEnding + `(?:_|\d*$)`)
 // locationVariable matches a name such as TOKEN_FILE, whose value only says where a secret is.
 var locationVariable = regexp.MustCompile(`(?i)_(?:file|path|dir|name|sock)$`)
 
-// A key need not be a secret. Some names say what kind of key they hold.
+// A key need not be a secret: STAGE_KEY=production must not hide that word in all output. Only a list can tell such a
+// word from a password of letters. Some names say that their key is a secret, whatever its value.
 var (
 	keyVariable = regexp.MustCompile(`(?i)_key(?:_|\d*$)`)
-	harmlessKey = regexp.MustCompile(`(?i)_(?:cache|idempotency|partition|project|public|routing|shard|sharding|sort)_key`)
 	secretKey   = regexp.MustCompile(`(?i)(?:access|api|app|encryption|licen[cs]e|master|private|sign|signing|ssh)_key`)
-	plainWord   = regexp.MustCompile(`^(?:[A-Za-z][a-z]{0,14}|[A-Z]{1,15})$`)
+	commonWords = strings.Fields(`account backend canary channel cluster customer default deploy develop development disabled
+		enabled environment frontend gateway global internal latest master message nightly normal online orders payment preview
+		primary private product production project public region release request sandbox secondary server service shared stable
+		staging standard system tenant testing timestamp version`)
 )
 
 // holdsSecret reports whether the value of a variable must be hidden wherever it occurs.
@@ -61,7 +64,7 @@ func holdsSecret(name, value string) bool {
 		return false
 	}
 	name = "_" + name
-	if harmlessKey.MatchString(name) || plainWord.MatchString(value) && !secretKey.MatchString(name) {
+	if slices.Contains(commonWords, strings.ToLower(value)) && !secretKey.MatchString(name) {
 		name = keyVariable.ReplaceAllString(name, "_") // the rest of the name decides
 	}
 	return secretVariable.MatchString(name)

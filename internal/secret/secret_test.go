@@ -20,6 +20,7 @@ func TestHide(t *testing.T) {
 		"deploy: {command: ./x --token=abc}":              "deploy: {command: ./x --token=…}",
 		`{"user":"a","password": "p\"w"}`:                 `{"user":"a","password": "…"}`,
 		"> Authorization: Bearer a.b-c":                   "> Authorization: Bearer …",
+		"sent Authorization: Bearer AB_CD":                "sent Authorization: Bearer …",
 		"curl https://hooks.slack.com/services/T/B/x":     "curl https://hooks.slack.com/…",
 		"\x1b[31mpostgres:\x1b[0m//a:pw@db\x1b]0;x\a\r\n": "postgres://db\n",
 		"see https://ci:8443/job/a@2?page=3, or ask a@b":  "",
@@ -43,6 +44,13 @@ func TestHideKnowsWhatToolsPrint(t *testing.T) {
 		"+ migrate --password … --host db", "x -token '…'", "deploy: {command: ./x --api-key …}",
 		"curl -u … https://ci", "curl -sS \\\n  --user '…' x", "curl 'https://ci?a&b' -fsu… x", `curl -H "Authorization: Bearer …" x`, "curl -H 'PRIVATE-TOKEN: …' x",
 		"mysql -uroot -p… -P3306 shop", "/bin/mysqldump -p'…' shop | ssh -p22 b", "redis-cli -h c -a … ping", "docker login -u ci -p … hub", "sshpass -p … ssh -p 22 b",
+		"env:\n- name: DB_PASSWORD\n  value: …\n- name: PORT\n  value: '80'", "+  - name: \"API_KEY_2\"\n+    value: \"…\"", "{name: DB_PASS, value: …}",
+		`[{"name":"DB_PASSWORD","value":"…"}]`, "{\n  \"name\": \"TOKEN\",\n  \"value\": \"…\"\n}", `"{\"name\":\"TOKEN\",\"value\":\"…\"}"`,
+		"{'name': 'TOKEN', 'value': '…'}", "{Name:DB_PASSWORD Value:… ValueFrom:nil}",
+		"Command '['migrate', '--password', '…', '--host', 'db']' returned 1", `"cmd": ["x","--token","…"]`, `"[\"x\", \"--token\", \"…\"]"`,
+		"[\n  \"x\",\n  \"--token\",\n  \"…\"\n]", "args:\n  - --password\n  - …\n  - --host", "args: [--token, …, --host]", "['x', '--password=…']",
+		"['mysql', '-uroot', '-p…', 'shop']", `["/bin/mysql", "-p…"]`, "- mysql\n- -p…\n- shop", "+ mysql -uroot '-p…' shop",
+		"['curl', '-u', '…', 'x']", `["redis-cli", "-a", "…"]`, "['docker', 'login', '-p', '…']", "['sshpass', '-p', '…', 'ssh', '-p', '22']",
 		"-----BEGIN RSA PRIVATE KEY-----…-----END RSA PRIVATE KEY-----",
 	} {
 		for _, value := range []string{"x", "hunter2", "a:S3/c+r$t="} {
@@ -58,6 +66,8 @@ func TestHideKeepsHarmlessText(t *testing.T) {
 	for _, text := range []string{
 		"failed to get secret: not found", "dial tcp user-token:8080: refused", "image: hub/token:v2", "password:\n  from: vault",
 		"headersFromEnv: {Authorization: GATE_TOKEN}", "secretFromEnv: ROBOT", "password: ${DB_PASSWORD}", `curl -u "ci:$TOKEN" x`,
+		"- name: DB_PASSWORD\n  valueFrom: {secretKeyRef: {name: db}}", "- name: TOKEN\n  value: $(OTHER)", "- name: PORT\n  value: '80'",
+		"['x', '--password', '--verbose']", "['mysql', '-p', 'shop']", "['ssh', '-p', '22']", "pass --token, or log in",
 		"docker login --password-stdin hub", "x --password --verbose", "mysql -p shop", "mysql shop && mkdir -pv a", "curl x | sort -u a", "docker run -u 1:1 -p 80:80 x",
 	} {
 		if got := Hide(text); got != text {
@@ -68,7 +78,8 @@ func TestHideKeepsHarmlessText(t *testing.T) {
 
 func TestHideWithEnvTellsKeysApart(t *testing.T) {
 	for variable, want := range map[string]string{
-		"CACHE_KEY=production": "production", "CI_CACHE_KEY=go-1.26": "go-1.26", "STAGE_KEY=production": "production",
+		"CACHE_KEY=production": "production", "CI_CACHE_KEY=Staging": "Staging", "STAGE_KEY=production": "production",
+		"PAGERDUTY_ROUTING_KEY=R02a9f3c1d": mask, "DEPLOY_KEY=swordfish": mask, "CI_CACHE_KEY=go-1.26": mask,
 		"STAGE_KEY=8f3a9c1d": mask, "API_KEY=production": mask, "SECRET_KEY=production": mask, "CACHE_KEY_PASSWORD=production": mask,
 	} {
 		_, value, _ := strings.Cut(variable, "=")
