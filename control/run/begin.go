@@ -117,6 +117,7 @@ func (r *Runner) storeNewRelease(ctx context.Context, b pendingRelease) (*record
 	if err := r.recordFacts(ctx, b); err != nil {
 		return nil, err
 	}
+	rec.Approve(b.channelDoc.Channel, r.approvedServices)
 	if err := r.storeConfig(ctx, b); err != nil {
 		return nil, err
 	}

@@ -34,6 +34,7 @@ type Runner struct {
 	checksHost       bool   // see [WithHostChecks]
 	configNamespace  string // see [WithConfigFiles]
 	configFiles      map[string]string
+	approvedServices []string // see [WithApprovalOf]
 }
 
 // NewRunner returns a runner over a store.

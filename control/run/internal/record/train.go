@@ -34,6 +34,8 @@ type train struct {
 type origin struct {
 	// Joined lists the running services that the channel gets because the plan has a version for them.
 	Joined []string `yaml:"joined,flow,omitempty"`
+	// Approved is the result of [Record.ApprovedServices].
+	Approved []string `yaml:"approved,flow,omitempty"`
 	// Replaced has what the replaced releases have changed: from the version before the first of them, to the last
 	// other one.
 	Replaced map[string]versionPair `yaml:"replaced,flow,omitempty"`

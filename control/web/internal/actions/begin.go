@@ -43,6 +43,7 @@ type beginForm struct {
 	Error             string   // the error in the text
 	HasConflict       bool     // the text is edited so that the choices do not apply to it
 	IsForbidden       bool     // the user may not begin the plan
+	Unapproved        string   // the services that forbid the plan, separated by commas
 	Preview           *preview // nil: the plan has an error
 	PanelRunsReleases bool     // the panel runs the release
 }
@@ -113,6 +114,9 @@ func (h *BeginHandler) addPreview(r *http.Request, b *beginForm, last *run.Recor
 	}
 	b.parsedPlan = next
 	b.Release, b.FirstColor, b.IsForbidden = next.Release, next.First, !h.mayBeginPlan(auth.UserFromRequest(r), text, next, last)
+	if services := unapprovedServices(auth.UserFromRequest(r), next, b.Services, last); len(services) > 0 && !b.IsForbidden {
+		b.IsForbidden, b.Unapproved = true, strings.Join(services, ", ")
+	}
 	if h.Releases.IsEnabled && !b.IsForbidden { // the release would notice a missing variable too late
 		if err := errors.Join(notify.Check(next.Notify, value.LookupEnv), gate.CheckVariables(next.Gates)); err != nil {
 			b.Error = err.Error()
@@ -161,13 +165,15 @@ func (h *BeginHandler) Submit(w http.ResponseWriter, r *http.Request) {
 	u := auth.UserFromRequest(r)
 	var rec *run.Record
 	switch {
+	case b.Unapproved != "":
+		err = fmt.Errorf("%w: %s", pages.ErrUnapproved, b.Unapproved)
 	case b.IsForbidden:
 		err = pages.ErrPlanForbidden
 	case at != now:
 		err = fmt.Errorf("channel %s: it is at revision %d, but the page showed revision %d: %w", b.Channel, now, at, sdk.ErrConflict)
 	default:
 		if err = h.checkRoleLimit(r, b.Channel, servicesOfPlan(b.parsedPlan)); err == nil {
-			rec, err = run.NewRunner(h.storeForUser(u), run.WithAuthor(u.Name)).Begin(r.Context(), withStoredSecrets(b.PlanText, repeatable))
+			rec, err = h.newRunner(u, last).Begin(r.Context(), withStoredSecrets(b.PlanText, repeatable))
 		}
 	}
 	h.Audit.Record(r, "begin", slog.String("channel", b.Channel), slog.String("release", b.Release), slog.Int64("at", at), slog.Any("error", err))
@@ -175,6 +181,15 @@ func (h *BeginHandler) Submit(w http.ResponseWriter, r *http.Request) {
 		h.Releases.start(rec)
 	}
 	h.redirectOrShowError(w, r, b.Channel, err)
+}
+
+// newRunner returns the runner that begins a release for the user. Only a user who may write commands approves services.
+func (h *BeginHandler) newRunner(u auth.User, last *run.Record) *run.Runner {
+	options := []run.Option{run.WithAuthor(u.Name)}
+	if last != nil && !h.mayWriteCommands(u) {
+		options = append(options, run.WithApprovalOf(last))
+	}
+	return run.NewRunner(h.storeForUser(u), options...)
 }
 
 // mayBeginPlan reports whether the user may begin the plan. A plan that executes commands or sends
@@ -187,6 +202,10 @@ func (h *BeginHandler) mayBeginPlan(u auth.User, text string, next *plan.Plan, l
 	case last != nil && strings.TrimSpace(withReleaseName(last.Plan, next.Release)) == strings.TrimSpace(text):
 		return true
 	}
+	return h.mayWriteCommands(u)
+}
+
+func (h *BeginHandler) mayWriteCommands(u auth.User) bool {
 	return u.Role >= auth.Admin && h.acceptsNewCommands()
 }
 

@@ -120,7 +120,7 @@ func (h *ChannelHandler) Save(w http.ResponseWriter, r *http.Request) {
 	u := auth.UserFromRequest(r)
 	s := h.storeForUser(u)
 	var doc store.Doc
-	err := h.checkRoleLimit(r, cmp.Or(c.Channel, c.Name), services)
+	err := h.checkNewMembers(r, cmp.Or(c.Channel, c.Name), services)
 	switch {
 	case err != nil:
 	case len(services) == 0:

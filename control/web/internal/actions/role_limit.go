@@ -1,12 +1,15 @@
 package actions
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"net/http"
 	"slices"
+	"strings"
 
 	"github.com/bluegreen-go/bluegreen/control/plan"
+	"github.com/bluegreen-go/bluegreen/control/run"
 	"github.com/bluegreen-go/bluegreen/control/web/internal/auth"
 	"github.com/bluegreen-go/bluegreen/control/web/internal/pages"
 )
@@ -18,6 +21,36 @@ func servicesOfPlan(p *plan.Plan) []string {
 		services = slices.Concat(services, slices.Sorted(maps.Keys(c.From)), slices.Sorted(maps.Keys(c.To)))
 	}
 	return services
+}
+
+// unapprovedServices returns the services that a plan would give to the script of the last release, although the user's
+// role is limited and no admin of all channels has approved them. members are the services of the channel.
+func unapprovedServices(u auth.User, p *plan.Plan, members []string, last *run.Record) []string {
+	if u.Role >= auth.Operator || p.Deploy.Command == "" && p.Deploy.URL == "" {
+		return nil
+	}
+	deployed := slices.DeleteFunc(slices.Clone(members), func(service string) bool { return !p.Deploys(service) })
+	return last.Unapproved(sortedSet(slices.Concat(deployed, servicesOfPlan(p))))
+}
+
+// checkNewMembers is like [FormHandler.checkRoleLimit], for the services that a channel would have after an edit or an
+// undo. A release that has begun, such as one that waits for its time window, may deploy all of them.
+func (h FormHandler) checkNewMembers(r *http.Request, channel string, members []string) error {
+	u := auth.UserFromRequest(r)
+	if err := h.checkRoleLimit(r, channel, members); err != nil || u.Role >= auth.Operator {
+		return err
+	}
+	rec, err := run.NewRunner(h.Store).Get(r.Context(), channel)
+	if errors.Is(err, run.ErrNoRelease) || err == nil && rec.State.Over() {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	if services := unapprovedServices(u, rec.ParsedPlan(), members, rec); len(services) > 0 {
+		return fmt.Errorf("%w: %s", pages.ErrUnapproved, strings.Join(services, ", "))
+	}
+	return nil
 }
 
 // checkRoleLimit returns [pages.ErrChannelForbidden] unless the user may operate the channel, and all channels

@@ -39,7 +39,7 @@ func (h *UndoHandler) newConfirmation(w http.ResponseWriter, r *http.Request) (q
 		next, err = h.Store.Undone(r.Context(), doc, revision)
 	}
 	if err = errors.Join(err, parseErr); err == nil {
-		err = h.checkRoleLimit(r, channel, next.Services)
+		err = h.checkNewMembers(r, channel, next.Services)
 	}
 	if err != nil {
 		if r.Method == http.MethodPost {

@@ -18,6 +18,8 @@ var (
 	ErrBadInput = errors.New("invalid form value")
 	// ErrPlanForbidden is returned for a plan that the user may not begin.
 	ErrPlanForbidden = errors.New("the user may not begin a plan that executes commands or sends requests")
+	// ErrUnapproved is returned for a form that would give a service to a stored script without approval.
+	ErrUnapproved = errors.New("services without approval")
 	// ErrChannelForbidden is returned for a form that concerns a channel outside the user's role.
 	ErrChannelForbidden = errors.New("the user may not operate the channel")
 )
@@ -62,6 +64,10 @@ func (pw *Writer) ShowActionError(w http.ResponseWriter, r *http.Request, err er
 		f.Text = "error.conflict"
 	case errors.Is(err, ErrChannelForbidden):
 		f.Text, f.ReturnURL, status = "error.role", "/", http.StatusForbidden
+	case errors.Is(err, ErrUnapproved):
+		f.Text, status = "begin.unapproved", http.StatusForbidden
+	case errors.Is(err, run.ErrUnchanged):
+		f.Text = "error.unchanged"
 	case errors.Is(err, ErrPlanForbidden):
 		f.Text, f.Detail, status = "begin.barred", "", http.StatusForbidden
 	case errors.Is(err, run.ErrIllegal), errors.Is(err, run.ErrRuns), errors.Is(err, store.ErrOperatorRequired), errors.Is(err, run.ErrNoRelease), errors.Is(err, run.ErrNoReason), forbidden:
