@@ -60,7 +60,6 @@ type Installed struct {
 	reportLossOnce        sync.Once
 	reportListenErrorOnce sync.Once
 	metadataWriter        *workaround.MetadataWriter
-	listRepeater          workaround.ListRepeater
 	registrations         registrationQueue
 
 	useRoutingShortcut bool // see EnvShortcut
@@ -148,7 +147,7 @@ func newInstalled(tracer *tracing.Tracer, cfg config) (*Installed, error) {
 	graceful_shutdown.Init(append(cfg.shutdownOptions, graceful_shutdown.WithoutInternalSignal(), in.captureShutdownConfig)...)
 	in.callbacksDone = workaround.SkipLoaderCallback(tracer.Client().Logger())
 	in.metadataWriter = workaround.RetryMetadataWrites(tracer.Client())
-	in.listRepeater.WatchMetadataReports()
+	workaround.ReadBackMetadata()
 	lostcontext.Of(tracer.Client()).AddServer(lostcontext.Server{HasRequest: isIncomingCall, Decisions: decisionsInAttachments})
 	tracer.Client().OnShutdown(stopphase.Deregister, "dubbo-go probes", in.failProbes)
 	tracer.Client().OnShutdown(sdk.StopRPC, "dubbo-go", in.stop)

@@ -90,10 +90,10 @@ func (r Registry) createPooledClient(in *Installed, opts []registry.Option) (*re
 	probe := nacosprobe.New(nacosprobe.Target{Servers: servers, TLS: cfg.TLSCfg, Username: cfg.Username, Password: cfg.Password})
 	client.OnShutdown(sdk.StopClients, "registry "+r.Address, func(context.Context) error { probe.Close(); return nil })
 	owner := registry.Decorate(diagnosingClient{inner, r.Address, probe}, client, append([]registry.Option{registry.WithServers(servers, cfg), reader}, opts...)...)
-	entry.SetClient(workaround.HideOutages(in.listRepeater.Wrap(namingClient{
+	entry.SetClient(workaround.HideOutages(workaround.RereadMetadata(namingClient{
 		Naming: owner, classifier: &in.routers.classifier, rejectSimplifiedRegistry: in.rejectSimplifiedRegistry, weight: in.providerWeight,
 		queue: &in.registrations,
-	}), client.Logger()))
+	}, r.poolKey()), client.Logger()))
 	return owner, nil
 }
 
