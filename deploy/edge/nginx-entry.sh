@@ -6,6 +6,9 @@
 #
 # and proxy_pass uses the variable: proxy_pass http://web_$bluegreen_color;
 #
+# Give each server of the upstreams max_fails=0. Otherwise nginx removes the servers of the old code
+# when the requests that they pass on to the new code time out.
+#
 # nginx leaves a colour when that is drained, and returns when the other one is drained or the release
 # ends. So new code receives no request from nginx before it is accepted.
 set -eu

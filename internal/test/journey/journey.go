@@ -83,8 +83,8 @@ func begin(m *machine, servers Servers, chain []script.Service) *Journey {
 	if role.Next.HasPlainCaller {
 		role.Adapter = script.Plain
 	}
-	if units := j.supervisor.units; j.has(script.Front) {
-		j.Address = m.startNginx(units[len(units)-2], units[len(units)-1])
+	if j.has(script.Front) {
+		j.Address = j.startNginx()
 	} else {
 		j.Address = j.supervisor.add(role, "", "").address
 	}

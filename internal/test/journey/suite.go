@@ -69,6 +69,7 @@ func RunWithLogins(t *testing.T, servers Servers, logins *Logins, rows []Row) {
 				m.createUsers(logins, row.Chain)
 			}
 			m.must(os.Symlink(filepath.Join(root, "examples/pipeline"), m.path("pipeline")))
+			m.must(os.Symlink(filepath.Join(root, "docs", entryPage), m.path(entryPage)))
 			if m.isCrowded = len(row.Chain) >= trainSize; m.isCrowded {
 				row.Chain = m.withSmallerPrograms(root, row.Chain)
 			}

@@ -91,6 +91,8 @@ type Service struct {
 	Registration Registration
 	// ServesJava means that a [Dubbo] service also offers [JavaInterface].
 	ServesJava bool
+	// ProxyTimeout is the proxy_read_timeout of the nginx before a [Front]; "": the default of nginx.
+	ProxyTimeout string
 	// RecordsRequests means that each process writes the event [StartedOn] with its address.
 	RecordsRequests bool
 }
