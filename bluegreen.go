@@ -34,8 +34,9 @@ import (
 
 	"go.opentelemetry.io/otel/metric"
 
-	"github.com/bluegreen-go/bluegreen/internal/libversion"
+	"github.com/bluegreen-go/bluegreen/internal/fatal"
 	"github.com/bluegreen-go/bluegreen/internal/meters"
+	"github.com/bluegreen-go/bluegreen/internal/selfreport"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 	"github.com/bluegreen-go/bluegreen/tracing"
@@ -50,8 +51,7 @@ type App struct {
 	stopLimit time.Duration
 	measuring sync.WaitGroup
 
-	ctx             context.Context // ends when the process stops; the cause is the reason if this is an error
-	cancelWithError context.CancelCauseFunc
+	ctx context.Context // ends when the process stops; the cause is the reason if this is an error
 }
 
 // Start makes this process take part in blue-green releases as an instance of the service. Call it
@@ -60,9 +60,10 @@ type App struct {
 //
 // The identity comes from the environment, see [sdk.IdentityFromEnv]. Start looks for the address
 // of Nacos in this order: in the environment variables of [nacos.ConfigFromEnv], in [WithNacos],
-// and in dubbo-go's Nacos registry. Among several registries, it selects the one in which the other
-// processes of the service are, and logs its choice. Start does not wait until Nacos is
-// available. If BLUE_GREEN_PROBE_ADDR is set, Start serves /healthz and /readyz at that address.
+// and in dubbo-go's Nacos registry. It compares the registries in which the process registers
+// and those of its first reference, selects the one with the other processes of the service, and
+// logs its choice. Start does not wait until Nacos is available. If BLUE_GREEN_PROBE_ADDR is set,
+// Start serves /healthz and /readyz at that address.
 func Start(service string, opts ...Option) (*App, error) {
 	c, err := newConfig(service, opts)
 	if err != nil {
@@ -70,12 +71,13 @@ func Start(service string, opts ...Option) (*App, error) {
 	}
 	a := &App{nacosConn: newNacosConnection(), stopLimit: c.stopLimit}
 	a.locator.app, a.locator.timeout = a, locateTimeout
-	a.ctx, a.cancelWithError = context.WithCancelCause(context.Background())
 	if err := a.createClient(c); err != nil {
 		return nil, err
 	}
+	var cancel context.CancelFunc
+	a.ctx, cancel = context.WithCancel(fatal.Context(a.client))
 	a.client.OnShutdown(sdk.StopJobs, "start", func(context.Context) error {
-		a.cancelWithError(nil)
+		cancel()
 		a.measuring.Wait()
 		return nil
 	})
@@ -84,8 +86,8 @@ func Start(service string, opts ...Option) (*App, error) {
 	meters.Of(a.client).Add(func(m metric.Meter) (metric.Registration, error) {
 		return tracing.RegisterMetrics(m, a.client, a.tracer.Counters())
 	})
-	if losses := libversion.Losses(); len(losses) > 0 {
-		a.client.AddPart(libversion.Section, sdk.SectionFunc(func() any { return losses }))
+	for _, s := range selfreport.Sections() {
+		a.client.AddPart(s.Name, sdk.SectionFunc(s.Value))
 	}
 	a.startCensus(c.intended)
 	a.watchEnvironments()
@@ -113,7 +115,7 @@ func (a *App) createClient(c config) (err error) {
 	}
 	a.client, err = sdk.NewClient(*c.identity, a.nacosConn, append([]sdk.Option{sdk.WithReporter(a.nacosConn)}, c.clientOptions...)...)
 	if err != nil {
-		return errors.Join(err, a.nacosConn.close(a.ctx))
+		return errors.Join(err, a.nacosConn.close(context.Background()))
 	}
 	a.nacosConn.log = a.client.Logger()
 	a.client.OnShutdown(sdk.StopClients, "nacos", a.nacosConn.close)
@@ -145,7 +147,7 @@ func (a *App) Draining() <-chan struct{} { return a.client.Draining() }
 func (a *App) Metrics(meter metric.Meter) error { return meters.Of(a.client).Use(meter) }
 
 // OnNacos calls f in its own goroutine as soon as the configuration of the process's Nacos is known.
-// If f returns an error, the process stops.
+// If f returns an error, the process logs it and stops.
 func (a *App) OnNacos(f func(nacos.Config) error) {
 	go func() {
 		select {
@@ -153,8 +155,8 @@ func (a *App) OnNacos(f func(nacos.Config) error) {
 		case <-a.ctx.Done():
 			return
 		}
-		if err := f(a.nacosConn.config); err != nil {
-			a.cancelWithError(err)
+		if err := f(a.nacosConn.config); err != nil && a.ctx.Err() == nil {
+			fatal.End(a.client, err)
 		}
 	}()
 }

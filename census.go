@@ -2,9 +2,7 @@ package bluegreen
 
 import (
 	"runtime/debug"
-	"strings"
 
-	"github.com/bluegreen-go/bluegreen/internal/buildid"
 	"github.com/bluegreen-go/bluegreen/internal/census"
 	"github.com/bluegreen-go/bluegreen/internal/inventory"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -17,7 +15,6 @@ func (a *App) startCensus(intended []string) {
 	if libraries, ok := inventory.FindLibraries(build); ok {
 		a.client.AddPart(inventory.LibrariesSection, sdk.SectionFunc(func() any { return libraries }))
 	}
-	a.reportProgram(build)
 	id, recorder := a.client.Identity(), census.Of(a.client)
 	recorder.Enable(id.Color != sdk.Neutral, a.client.Recheck)
 	for _, item := range intended {
@@ -30,14 +27,4 @@ func (a *App) startCensus(intended []string) {
 	a.measuring.Go(func() {
 		recorder.Measure(a.ctx, func() bool { return a.client.Rules().ActiveChannel(id.Service) != nil })
 	})
-}
-
-// reportProgram adds the ID of the program to the report. A test binary has none, because it plays many programs.
-func (a *App) reportProgram(build *debug.BuildInfo) {
-	if build != nil && strings.HasSuffix(build.Path, ".test") {
-		return
-	}
-	if program := inventory.Program(buildid.Own()); program != "" {
-		a.client.AddPart(inventory.ProgramSection, sdk.SectionFunc(func() any { return program }))
-	}
 }

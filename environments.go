@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/environments"
-	"github.com/bluegreen-go/bluegreen/internal/input/value"
 	"github.com/bluegreen-go/bluegreen/internal/inventory"
 	"github.com/bluegreen-go/bluegreen/internal/pause"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -21,12 +20,9 @@ const (
 	peerCheckPerProcess  = time.Minute
 )
 
-// watchEnvironments reports the declared groups, and logs an error when the service shares its rules with another
-// environment. It ends with the context of the app.
+// watchEnvironments logs an error when the service shares its rules with another environment. It ends with the context
+// of the app.
 func (a *App) watchEnvironments() {
-	if shared := value.Split(value.Getenv(environments.Env), ",，"); len(shared) > 0 {
-		a.client.AddPart(environments.Section, sdk.SectionFunc(func() any { return shared }))
-	}
 	if a.client.Source() != sdk.Source(a.nacosConn) {
 		return
 	}

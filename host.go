@@ -15,9 +15,6 @@ type adapterHost struct{ app *App }
 // Tracer returns the tracer of the process.
 func (h adapterHost) Tracer() *tracing.Tracer { return h.app.tracer }
 
-// Fail stops the process in the right order, with an error.
-func (h adapterHost) Fail(err error) { h.app.cancelWithError(err) }
-
 // StopLimit returns the maximum time that the process takes to stop.
 func (h adapterHost) StopLimit() time.Duration { return h.app.stopLimit }
 
@@ -37,16 +34,15 @@ func (h adapterHost) AddRegistry(found nacos.Config) (nacos.Config, error) {
 	if h.app.client.Source() != sdk.Source(h.app.nacosConn) {
 		return found, nil
 	}
-	all, err := distinctCandidates([]nacos.Config{found})
-	var rules nacos.Config
+	rules, err := withEnvironment(found)
+	if err == nil {
+		h.app.locator.addRegistry(found)
+	}
 	switch {
 	case h.app.nacosConn.isOpen():
 		rules = h.app.nacosConn.config
-		h.app.locator.addAlternatives(all)
 	case err != nil:
 		return found, err
-	default:
-		rules = all[0].config
 	}
 	found.RAM = rules.RAM // the identity of the process is the same for each Nacos
 	if cmp.Or(rules.Address, rules.Endpoint) == cmp.Or(found.Address, found.Endpoint) {

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/input/value"
 	"github.com/bluegreen-go/bluegreen/internal/inventory"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
@@ -22,6 +23,7 @@ import (
 type locator struct {
 	app     *App
 	timeout time.Duration                         // of the reads
+	used    []nacos.Config                        // all registries of the framework
 	choice  atomic.Pointer[inventory.RulesChoice] // nil until the locator has chosen
 }
 
@@ -53,7 +55,7 @@ func locationOf(c nacos.Config) inventory.Location {
 // the registry that has this location itself, because its login fits.
 func distinctCandidates(registries []nacos.Config) (all []*candidate, err error) {
 	for _, registry := range registries {
-		c, err := nacos.ConfigFromEnv(registry)
+		c, err := withEnvironment(registry)
 		if err != nil {
 			return nil, err
 		}
@@ -67,10 +69,23 @@ func distinctCandidates(registries []nacos.Config) (all []*candidate, err error)
 	return all, nil
 }
 
+// addRegistry records a registry of the framework. It is no candidate for that, unless a variable names its namespace.
+func (l *locator) addRegistry(registry nacos.Config) {
+	l.used = append(l.used, registry)
+	l.reportAlternatives(l.used)
+}
+
+// namedRegistries returns the registries whose own namespace is the one in the environment.
+func (l *locator) namedRegistries() []nacos.Config {
+	return slices.DeleteFunc(slices.Clone(l.used), func(c nacos.Config) bool {
+		return locationOf(c).Namespace != value.Getenv(nacos.EnvNamespace)
+	})
+}
+
 // choose opens the connection to the rules, and reports whether it has. With mayWait, it leaves a process with a colour
 // undecided while it knows a single location, and no channel there lists its service.
 func (l *locator) choose(registries []nacos.Config, mayWait bool) (hasChosen bool, err error) {
-	all, err := distinctCandidates(registries)
+	all, err := distinctCandidates(slices.Concat(registries, l.namedRegistries()))
 	if err != nil {
 		return false, err
 	}
@@ -97,7 +112,7 @@ func (l *locator) choose(registries []nacos.Config, mayWait bool) (hasChosen boo
 	}
 	choice := inventory.RulesChoice{Chosen: locationOf(best.config)}
 	l.choice.Store(&choice)
-	l.addAlternatives(all)
+	l.reportAlternatives(slices.Concat(registries, l.used))
 	return true, nil
 }
 
@@ -156,12 +171,14 @@ func findChannel(ctx context.Context, rules sdk.Source, service string) (evidenc
 	return hasIndex, nil
 }
 
-// addAlternatives logs and reports the locations that the locator has not chosen.
-func (l *locator) addAlternatives(all []*candidate) {
+// reportAlternatives logs and reports the locations that the locator has not chosen. Control looks there for processes
+// that have chosen otherwise.
+func (l *locator) reportAlternatives(registries []nacos.Config) {
 	before := l.choice.Load()
 	if before == nil {
 		return
 	}
+	all, _ := distinctCandidates(registries) // each of them has passed the same check before
 	choice := inventory.RulesChoice{Chosen: before.Chosen, Others: slices.Clip(before.Others)}
 	for _, c := range all {
 		if at := locationOf(c.config); at != choice.Chosen && !slices.Contains(choice.Others, at) {

@@ -15,12 +15,12 @@ import (
 )
 
 // newUndecidedApp returns a blue process of order that does not know the location of its rules yet.
-func newUndecidedApp(t *testing.T) *App {
+func newUndecidedApp(t *testing.T, opts ...sdk.Option) *App {
 	t.Helper()
 	a := &App{nacosConn: newNacosConnection(), ctx: t.Context(), stopLimit: DefaultStopLimit}
 	a.locator.app, a.locator.timeout = a, eventually.Limit
 	var err error
-	a.client, err = sdk.NewClient(sdk.Identity{Service: "order", Color: sdk.Blue, Boot: "b"}, a.nacosConn, sdk.WithLastGoodFile(""), sdk.WithLogger(slog.New(slog.DiscardHandler)))
+	a.client, err = sdk.NewClient(sdk.Identity{Service: "order", Color: sdk.Blue, Boot: "b"}, a.nacosConn, append(opts, sdk.WithLastGoodFile(""), sdk.WithLogger(slog.New(slog.DiscardHandler)))...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -60,18 +60,21 @@ func plant(t *testing.T, server *devstack.Server, namespace, what string) {
 func TestLocatorJoinsThePeersAndRulesOfItsService(t *testing.T) {
 	for name, c := range map[string]struct {
 		registries, variable string
+		later                string   // the registry of a later reference
 		planted              []string // namespace:what
 		want                 string   // "": it waits for further registries
 		isAmbiguous          bool
 	}{
-		"no evidence":           {registries: "base shop", want: "base", isAmbiguous: true},
-		"any channel":           {registries: "base shop", planted: []string{"shop:stock"}, want: "shop", isAmbiguous: true},
-		"its channel":           {registries: "base shop", planted: []string{"base:stock", "shop:order"}, want: "shop", isAmbiguous: true},
-		"peers before channels": {registries: "base shop", planted: []string{"base:order", "shop:peer"}, want: "shop", isAmbiguous: true},
-		"peers on both sides":   {registries: "base shop", planted: []string{"base:peer", "shop:peer", "shop:order"}, want: "shop", isAmbiguous: true},
-		"the variable":          {registries: "base shop", variable: "shop", planted: []string{"base:peer", "shop:order"}, want: "shop"},
-		"one with its channel":  {registries: "shop", planted: []string{"shop:order"}, want: "shop"},
-		"one of another team":   {registries: "base", planted: []string{"base:stock"}},
+		"no evidence":                  {registries: "base shop", want: "base", isAmbiguous: true},
+		"any channel":                  {registries: "base shop", planted: []string{"shop:stock"}, want: "shop", isAmbiguous: true},
+		"its channel":                  {registries: "base shop", planted: []string{"base:stock", "shop:order"}, want: "shop", isAmbiguous: true},
+		"peers before channels":        {registries: "base shop", planted: []string{"base:order", "shop:peer"}, want: "shop", isAmbiguous: true},
+		"peers on both sides":          {registries: "base shop", planted: []string{"base:peer", "shop:peer", "shop:order"}, want: "shop", isAmbiguous: true},
+		"the variable":                 {registries: "base shop", variable: "shop", planted: []string{"base:peer", "shop:order"}, want: "shop"},
+		"one with its channel":         {registries: "shop", planted: []string{"shop:order"}, want: "shop"},
+		"a later reference with peers": {registries: "test", later: "live", planted: []string{"test:order", "live:order", "live:peer"}, want: "test", isAmbiguous: true},
+		"the variable and a later one": {registries: "base", later: "shop", variable: "shop", planted: []string{"shop:order"}, want: "shop"},
+		"one of another team":          {registries: "base", planted: []string{"base:stock"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Setenv(nacos.EnvAddress, "")
@@ -86,6 +89,9 @@ func TestLocatorJoinsThePeersAndRulesOfItsService(t *testing.T) {
 				registries = append(registries, nacos.Config{Address: server.Addr(), Namespace: namespace})
 			}
 			a := newUndecidedApp(t)
+			if c.later != "" {
+				a.locator.addRegistry(nacos.Config{Address: server.Addr(), Namespace: c.later})
+			}
 			hasChosen, err := a.locator.choose(registries, true)
 			if got := a.nacosConn.config.Namespace; err != nil || got != c.want || hasChosen != (c.want != "") {
 				t.Fatalf("got %q, %t, %v; want %q", got, hasChosen, err, c.want)

@@ -152,6 +152,7 @@ func (n *Naming) rollBackRecord(r *record) error {
 	if !ours {
 		return nil
 	}
+	n.admission.Withdraw()
 	return n.deregister(context.Background(), r)
 }
 

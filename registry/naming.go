@@ -39,6 +39,7 @@ type Naming struct {
 	log    *slog.Logger
 
 	presenceHost           *presenceHost
+	admission              *readiness.Admission
 	reportReachedOnce      sync.Once   // see [subscriber.setReachedColors]
 	reportAsProviderOnce   sync.Once   // reports the first registration
 	writeMu                iolock.Lock // held during a write to the server, so that writes of one record keep their order
@@ -88,6 +89,7 @@ func Decorate(inner naming_client.INamingClient, client *sdk.Client, opts ...Opt
 		INamingClient: inner, client: client, id: client.Identity(), cfg: newConfig(opts), log: client.Logger(), presenceHost: presenceHostOf(client),
 		subs: subscriptions{wake: wake.NewSignal()}, records: map[recordKey]*record{}, wake: wake.NewSignal(), cancel: cancel, done: make(chan struct{}), stopped: make(chan struct{}),
 	}
+	n.admission = readiness.Of(client).NewAdmission()
 	n.mu.Lock() // until pulse is set
 	n.connectionTimer = time.AfterFunc(connectionCheckInterval, n.checkConnection)
 	n.mu.Unlock()
@@ -127,7 +129,8 @@ func (n *Naming) wantedState() State {
 // RegisterInstance registers an instance in the state that the rules require. If the server is
 // unreachable or its refusal is not final, it returns success and registers the instance later. So a
 // process can start during an outage, and while Nacos throttles requests. While Nacos rejects the login,
-// it blocks for about 20 s before it fails.
+// it blocks for about 20 s before it fails. If Nacos gives such a final refusal only later, for 20 s, and has
+// accepted no registration of this client, [sdk.Client.Run] ends the process.
 func (n *Naming) RegisterInstance(param vo.RegisterInstanceParam) (bool, error) {
 	if !isProviderService(param.ServiceName) {
 		return refusal.Retry(context.Background(), func() (bool, error) { return n.INamingClient.RegisterInstance(param) })
@@ -222,6 +225,7 @@ func (n *Naming) registerOnce(r *record) (bool, error) {
 // the registration before it sends the request, and sends it again after a reconnect.
 func (n *Naming) sendRecord(r *record, want State) (err error) {
 	params := r.params(n.id, want)
+	n.admission.Begin()
 	var ok bool
 	if r.singleParam != nil {
 		ok, err = n.INamingClient.RegisterInstance(params[0])
@@ -231,6 +235,7 @@ func (n *Naming) sendRecord(r *record, want State) (err error) {
 		})
 	}
 	err = explainRefusal(refusal.OfWrite(ok, err), params[0])
+	n.recordAdmission(r, err)
 	n.mu.Lock()
 	n.writes++
 	r.writtenAt = time.Now()

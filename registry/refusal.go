@@ -7,8 +7,10 @@ import (
 
 	"github.com/nacos-group/nacos-sdk-go/v2/vo"
 
+	"github.com/bluegreen-go/bluegreen/internal/fatal"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/refusal"
+	"github.com/bluegreen-go/bluegreen/internal/readiness"
 	"github.com/bluegreen-go/bluegreen/internal/wiretext"
 )
 
@@ -73,6 +75,26 @@ func (n *Naming) deferOrFailRegistration(r *record, err error, isStarting bool) 
 	r.isRegistrationPending = true
 	r.blocksReadiness = isStarting && refusal.IsRepeatable(err)
 	return nil
+}
+
+// recordAdmission receives the result of a write. It ends a starting process whose registration Nacos keeps refusing,
+// if the program has been told that this registration would succeed. Otherwise the program gets the error itself.
+func (n *Naming) recordAdmission(r *record, err error) {
+	switch {
+	case err == nil:
+		n.admission.Accept()
+		readiness.Of(n.client).MarkRegistered()
+	case refusal.ClassOf(err) != refusal.Final:
+		n.admission.Postpone()
+	default:
+		err = fmt.Errorf("%s is not registered: %w: %w", r.service, ErrRefused, err)
+		n.mu.Lock()
+		isDeferred := r.isRegistrationPending
+		n.mu.Unlock()
+		if n.admission.Refuse(err) >= refusal.LoginGracePeriod && isDeferred {
+			fatal.End(n.client, err)
+		}
+	}
 }
 
 // checkReadiness returns an error while Nacos refuses what the process needs to start. Later refusals do not

@@ -1,19 +1,23 @@
 package rpc
 
 import (
-	"cmp"
+	"context"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"dubbo.apache.org/dubbo-go/v3/common"
 	"dubbo.apache.org/dubbo-go/v3/common/constant"
 	"dubbo.apache.org/dubbo-go/v3/common/extension"
 	"dubbo.apache.org/dubbo-go/v3/protocol/base"
+	"dubbo.apache.org/dubbo-go/v3/protocol/result"
 	dubboregistry "dubbo.apache.org/dubbo-go/v3/registry"
 	"dubbo.apache.org/dubbo-go/v3/registry/protocol"
 
 	"github.com/bluegreen-go/bluegreen/internal/attach"
+	"github.com/bluegreen-go/bluegreen/internal/fatal"
+	"github.com/bluegreen-go/bluegreen/rpc/internal/settings"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
@@ -24,12 +28,10 @@ type appHost interface {
 	// NeedsNacos reports whether the location of the rules is still unknown.
 	NeedsNacos() bool
 	// ChooseNacos selects the location of the rules among the registries, of which it prefers the first. With mayWait,
-	// it may select none, because a later registry can fit better.
+	// it may select none, because the registry of a server can fit better.
 	ChooseNacos(registries []nacos.Config, mayWait bool) (hasChosen bool, err error)
 	// AddRegistry returns the configuration of a registry with settings from the environment, such as TLS.
 	AddRegistry(nacos.Config) (nacos.Config, error)
-	// Fail stops the process in the right order, with an error.
-	Fail(error)
 	// StopLimit returns the maximum time that the process takes to stop.
 	StopLimit() time.Duration
 }
@@ -50,6 +52,9 @@ func attachToHost(host appHost) error {
 	// dubbo-go's registry protocol, and takes over each registry just before dubbo-go connects to it.
 	// The timeouts of the client start with the first registry, see sdk.Opener.
 	found := &registryInterceptor{Protocol: protocol.GetProtocol(), adapter: in, host: host}
+	if host.NeedsNacos() {
+		found.prepareSearch()
+	}
 	extension.SetProtocol(constant.RegistryProtocol, func() base.Protocol { return found })
 	return nil
 }
@@ -61,9 +66,9 @@ type registryInterceptor struct {
 	adapter *Installed
 	host    appHost
 
-	mu               sync.Mutex      // held while the SDK takes over a registry, or looks for the rules
-	known            []knownRegistry // while the location of the rules is unknown
-	watchExportsOnce sync.Once
+	mu             sync.Mutex // held while the SDK takes over a registry, or looks for the rules
+	search         rulesSearch
+	hasExportedAll atomic.Bool // a server has exported the services of the program
 }
 
 var (
@@ -71,20 +76,31 @@ var (
 	_ dubboregistry.RegistryFactory = (*registryInterceptor)(nil)
 )
 
-// Refer implements dubbo-go's protocol. Like dubbo-go's own implementation, it returns nil for a
-// registry that cannot be used.
+// Refer implements dubbo-go's protocol.
 func (f *registryInterceptor) Refer(url *common.URL) base.Invoker {
-	if err := f.interceptRegistry(url, registriesOfReference(url)...); err != nil {
-		f.host.Fail(err)
-		return nil
+	if err := f.interceptRegistry(url, f.search.addReference); err != nil {
+		fatal.End(f.adapter.tracer.Client(), err)
+		return failingInvoker{base.NewBaseInvoker(url), err}
 	}
 	return f.Protocol.Refer(url)
 }
 
+// failingInvoker stands for a reference whose registry cannot be used. dubbo-go does not check for a nil invoker, so a
+// call before the end of the process would panic.
+type failingInvoker struct {
+	base.Invoker
+	err error
+}
+
+// Invoke implements base.Invoker.
+func (i failingInvoker) Invoke(context.Context, base.Invocation) result.Result {
+	return &result.RPCResult{Err: i.err}
+}
+
 // Export implements dubbo-go's protocol.
 func (f *registryInterceptor) Export(invoker base.Invoker) base.Exporter {
-	if err := f.interceptRegistry(invoker.GetURL(), registryOfService(invoker.GetURL())); err != nil {
-		f.host.Fail(err)
+	if err := f.interceptRegistry(invoker.GetURL(), f.search.addService); err != nil {
+		fatal.End(f.adapter.tracer.Client(), err)
 		return nil
 	}
 	return f.Protocol.Export(invoker)
@@ -106,8 +122,8 @@ func (f *registryInterceptor) GetRegistries() []dubboregistry.Registry {
 }
 
 // interceptRegistry puts the SDK in front of a registry. It does nothing for a registry that the SDK has already
-// taken over, or that is not Nacos. found has the registries that url shows.
-func (f *registryInterceptor) interceptRegistry(url *common.URL, found ...knownRegistry) error {
+// taken over, or that is not Nacos. addToSearch receives url while the process looks for its rules.
+func (f *registryInterceptor) interceptRegistry(url *common.URL, addToSearch func(*common.URL) (isDue bool)) error {
 	if url.GetParam(constant.RegistryKey, "") != constant.NacosKey {
 		return nil
 	}
@@ -118,7 +134,7 @@ func (f *registryInterceptor) interceptRegistry(url *common.URL, found ...knownR
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if err := f.locateRules(found...); err != nil || f.adapter.controlsRegistry(usedRegistry{poolKey: name}) {
+	if err := f.locateRules(url, addToSearch); err != nil || f.adapter.controlsRegistry(usedRegistry{poolKey: name}) {
 		return err
 	}
 	c, err := r.nacosConfig()
@@ -139,13 +155,4 @@ func (f *registryInterceptor) interceptRegistry(url *common.URL, found ...knownR
 }
 
 // registryFromURL returns the registry that a dubbo-go URL describes.
-func registryFromURL(url *common.URL) Registry {
-	timeout, _ := time.ParseDuration(url.GetParam(constant.RegistryTimeoutKey, ""))
-	return Registry{
-		Address: url.Location, Namespace: url.GetParam(constant.RegistryNamespaceKey, ""),
-		Username: url.Username, Password: url.Password, Timeout: timeout,
-		AccessKey: cmp.Or(url.GetParam(constant.RegistryAccessKey, ""), url.GetParam(constant.NacosAccessKey, "")),
-		SecretKey: cmp.Or(url.GetParam(constant.RegistrySecretKey, ""), url.GetParam(constant.NacosSecretKey, "")),
-		Endpoint:  url.GetParam(constant.NacosEndpoint, ""),
-	}
-}
+func registryFromURL(url *common.URL) Registry { return Registry(settings.FromURL(url)) }

@@ -70,6 +70,7 @@ type Installed struct {
 	registrationBlockedErr error      // reason to refuse all registrations; nil: they are allowed
 
 	exportedServices atomic.Int32 // number of services that this process offers
+	hasBegunExport   atomic.Bool  // dubbo-go has begun to start a server for one of them
 	weight           atomic.Value // string: the provider's weight, as dubbo-go registers it for interfaces
 	runningHandlers  atomic.Int64 // number of running handlers
 
@@ -201,7 +202,7 @@ func (in *Installed) registerExtensions() {
 	extension.SetLoadbalance(constant.LoadBalanceKeyConsistentHashing, func() loadbalance.LoadBalance { return hash })
 	tags := workaround.TagSource(in.routers.classifier.tagOf)
 	extension.SetProtocol(protocolwrapper.FILTER, func() base.Protocol {
-		return tags.RestoreInProtocol(workaround.NewConnectionClosingProtocol(in.reportLoss))
+		return listenerProtocol{tags.RestoreInProtocol(workaround.NewConnectionClosingProtocol(in.reportLoss)), in}
 	})
 	extension.SetConfigPostProcessor(extensionName, in)
 	names := workaround.NewMapping(extension.GetGlobalServiceNameMapping(), in.tracer.Client())
@@ -253,7 +254,7 @@ var builtinServices = map[string]bool{
 
 // PostProcessServiceConfig implements dubbo-go's config.ConfigPostProcessor.
 func (in *Installed) PostProcessServiceConfig(url *common.URL) {
-	name := url.GetParam(constant.InterfaceKey, strings.TrimPrefix(url.Path, "/"))
+	name := interfaceOfService(url)
 	filters := url.GetParam(constant.ServiceFilterKey, "")
 	if name == constant.HealthCheckServiceInterface {
 		url.SetParam(constant.ServiceFilterKey, joinFilterNames(filters, healthFilterName))
@@ -282,7 +283,6 @@ func (in *Installed) PostProcessServiceConfig(url *common.URL) {
 	}
 	in.checkApplicationName(url.GetParam(constant.ApplicationKey, ""), id.Service)
 	in.providedInterfaces.add(url)
-	in.expectListener(url)
 	in.tracer.Client().Recheck()
 	if in.exportedServices.Add(1) == 1 {
 		in.warnOfShortStopLimit()

@@ -2,10 +2,13 @@ package rpc
 
 import (
 	"context"
+	"errors"
 	"slices"
+	"strings"
 
 	"dubbo.apache.org/dubbo-go/v3/common"
 	"dubbo.apache.org/dubbo-go/v3/common/constant"
+	"dubbo.apache.org/dubbo-go/v3/protocol/base"
 
 	"github.com/bluegreen-go/bluegreen/internal/inventory"
 	"github.com/bluegreen-go/bluegreen/internal/readiness"
@@ -22,18 +25,38 @@ func (in *Installed) watchListeners() {
 	client := in.tracer.Client()
 	listeners := workaround.NewListeners(in.onListenerChange)
 	in.registrations.listeners = listeners
-	readiness.Of(client).Add(listeners.Err)
+	readiness.Of(client).Add(func() error {
+		if in.exportedServices.Load() > 0 && !in.hasBegunExport.Load() {
+			return errors.New("the server of dubbo-go is starting")
+		}
+		return listeners.Err()
+	})
 	client.OnShutdown(stopphase.Deregister, "dubbo-go listeners", func(context.Context) error {
 		listeners.Close()
 		return nil
 	})
 }
 
-// expectListener watches the address at which dubbo-go is about to serve a service.
-func (in *Installed) expectListener(url *common.URL) {
-	if slices.Contains(tcpProtocols, url.Protocol) {
-		in.registrations.listeners.Expect(url.Ip, url.Port)
+// listenerProtocol wraps the protocol that starts the servers of dubbo-go. A server's time to listen begins only here,
+// because the waits for the rules and for Nacos come before.
+type listenerProtocol struct {
+	base.Protocol
+	adapter *Installed
+}
+
+// Export implements base.Protocol.
+func (p listenerProtocol) Export(invoker base.Invoker) base.Exporter {
+	if url := invoker.GetURL(); !builtinServices[interfaceOfService(url)] {
+		if slices.Contains(tcpProtocols, url.Protocol) {
+			p.adapter.registrations.listeners.Expect(url.Ip, url.Port)
+		}
+		p.adapter.hasBegunExport.Store(true)
 	}
+	return p.Protocol.Export(invoker)
+}
+
+func interfaceOfService(url *common.URL) string {
+	return url.GetParam(constant.InterfaceKey, strings.TrimPrefix(url.Path, "/"))
 }
 
 // onListenerChange reports a server that does not listen. failure is nil when a server has begun to listen.
@@ -41,9 +64,7 @@ func (in *Installed) onListenerChange(failure error) {
 	client := in.tracer.Client()
 	defer client.Recheck()
 	if failure == nil {
-		if err := in.registrations.flush(); err != nil && !in.isStopping.Load() {
-			client.Logger().Error("bluegreen: the server listens now, but its registration in Nacos has failed, so callers cannot find it; remove the cause, and restart this process", "error", err)
-		}
+		in.sendDelayedRegistrations()
 		return
 	}
 	client.Logger().Error("bluegreen: this process is neither registered nor ready", "error", failure)

@@ -150,9 +150,10 @@ func (r Registry) config(location string) ([]nacosconstant.ServerConfig, nacosco
 	if err != nil {
 		return nil, nacosconstant.ClientConfig{}, fmt.Errorf("RAM: %w", err)
 	}
-	path := nacosconstant.DEFAULT_CONTEXT_PATH // WithPath turns "" into "/", where Nacos has no login
-	if host, rest, ok := strings.Cut(location, "/"); ok {
-		location, path = host, "/"+rest
+	path := nacosconstant.DEFAULT_CONTEXT_PATH         // WithPath turns "" into "/", where Nacos has no login
+	if _, rest, ok := strings.Cut(location, "/"); ok { // the first path applies to each server without one
+		rest, _, _ = strings.Cut(rest, ",")
+		path = "/" + rest
 	}
 	timeout := r.Timeout
 	if timeout <= 0 {

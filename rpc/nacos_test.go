@@ -1,6 +1,7 @@
 package rpc
 
 import (
+	"cmp"
 	"errors"
 	"log/slog"
 	"testing"
@@ -8,6 +9,8 @@ import (
 	"time"
 
 	nacosconstant "github.com/nacos-group/nacos-sdk-go/v2/common/constant"
+
+	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 )
 
 func TestWaitForTheAddressServerEnds(t *testing.T) {
@@ -24,6 +27,7 @@ func TestWaitForTheAddressServerEnds(t *testing.T) {
 func TestContextPathOfRegistry(t *testing.T) {
 	for address, want := range map[string]string{
 		"a:8848": "/nacos", "a:8848,b:8848": "/nacos", "a:8848/other": "/other", "a:8848,b:8848/other": "/other", "a:8848/": "/",
+		"a:8848/other,b:8848/other": "/other", "a:8848/other,b:8848": "/other",
 	} {
 		servers, _, err := Registry{}.config(address)
 		if err != nil || len(servers) == 0 {
@@ -33,6 +37,30 @@ func TestContextPathOfRegistry(t *testing.T) {
 			if s.ContextPath != want {
 				t.Errorf("%s: context path %q, want %q", address, s.ContextPath, want)
 			}
+		}
+	}
+}
+
+func TestRulesUseTheSettingsOfTheRegistry(t *testing.T) {
+	for name, c := range map[string]struct {
+		registry Registry
+		want     nacos.Config
+	}{
+		"paths and blanks": {Registry{Address: "a:1/x, b:2/x"}, nacos.Config{Address: "a:1,b:2", ContextPath: "/x"}},
+		"scheme and IPv6":  {Registry{Address: "nacos://[::1]:1/x"}, nacos.Config{Address: "[::1]:1", ContextPath: "/x"}},
+		"no host":          {Registry{Address: ":1"}, nacos.Config{Address: "localhost:1"}},
+		"address server":   {Registry{Address: "ignored", Endpoint: "e:1/x"}, nacos.Config{Endpoint: "e:1/x"}},
+		"folders":          {Registry{Address: "a:1", CacheDir: "c", LogDir: "l"}, nacos.Config{Address: "a:1", CacheDir: "c", LogDir: "l"}},
+		"longer timeout":   {Registry{Address: "a:1", Timeout: time.Minute}, nacos.Config{Address: "a:1", Timeout: time.Minute}},
+		"shorter timeout":  {Registry{Address: "a:1", Timeout: time.Millisecond}, nacos.Config{Address: "a:1"}},
+	} {
+		c.want.ContextPath, c.want.Timeout = cmp.Or(c.want.ContextPath, "/nacos"), cmp.Or(c.want.Timeout, nacos.DefaultTimeout)
+		got, err := c.registry.nacosConfig()
+		if err == nil {
+			_, err = got.ClientParam("")
+		}
+		if err != nil || got != c.want {
+			t.Errorf("%s: got %+v, %v; want %+v", name, got, err, c.want)
 		}
 	}
 }

@@ -2,7 +2,8 @@ package rpc
 
 import (
 	"cmp"
-	"fmt"
+	"errors"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -12,13 +13,19 @@ import (
 	"dubbo.apache.org/dubbo-go/v3/global"
 	"dubbo.apache.org/dubbo-go/v3/server"
 
+	"github.com/bluegreen-go/bluegreen/internal/census"
+	"github.com/bluegreen-go/bluegreen/internal/fatal"
+	"github.com/bluegreen-go/bluegreen/internal/readiness"
+	"github.com/bluegreen-go/bluegreen/rpc/internal/settings"
+	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 )
 
-// This file collects the registries among which the process looks for its rules. dubbo-go visits them in the order of
-// a map. A reference shows all registries of its client at once; a server shows them one by one.
+// This file collects the registries among which the process looks for its rules: those in which it registers, and
+// those of its first reference. A later reference may lead into another environment, whose rules and jobs the process
+// must not share. dubbo-go visits registries in the order of a map, so their IDs give the order.
 
-// registrySearchLimit is how long a process waits for further registries before it selects one of the known ones.
+// registrySearchLimit is how long a process waits for its server to show further registries.
 const registrySearchLimit = 3 * time.Second
 
 // knownRegistry is a Nacos registry that may have the rules.
@@ -34,52 +41,35 @@ type registryUse int
 const (
 	defaultOfProvider registryUse = iota // the only registry in the provider's settings
 	usedByService
-	knownToReference
+	usedByReference
 )
 
 func compareRegistries(a, b knownRegistry) int {
 	return cmp.Or(cmp.Compare(a.use, b.use), cmp.Compare(a.id, b.id), cmp.Compare(a.poolKey(), b.poolKey()))
 }
 
-// nacosConfig returns the settings for a connection of the SDK to the registry.
-func (r Registry) nacosConfig() (nacos.Config, error) {
-	address, err := r.address()
-	if err != nil {
-		return nacos.Config{}, fmt.Errorf("rpc: registry %s: %w", r.Address, err)
-	}
-	if r.Endpoint != "" {
-		address = "" // dubbo-go prefers the address server, nacos.Config the address
-	}
-	return nacos.Config{
-		Address: address, Endpoint: r.Endpoint, Namespace: r.Namespace,
-		Username: r.Username, Password: r.Password, AccessKey: r.AccessKey, SecretKey: r.SecretKey,
-	}, nil
+// rulesSearch has the registries that count for the location of the rules.
+type rulesSearch struct {
+	ofServices        []knownRegistry
+	ofReference       []knownRegistry
+	referenceID       string // of ofReference in the configuration file
+	hasFirstReference bool   // no further reference can replace ofReference
 }
 
-// registriesOfReference returns the registry in url, and the other Nacos registries of the reference's client.
-func registriesOfReference(url *common.URL) []knownRegistry {
-	own := url.GetParam(constant.RegistryIdKey, "")
-	all := []knownRegistry{{registryFromURL(url), own, knownToReference}}
-	if url.SubURL == nil {
-		return all
+// addReference receives a registry of a reference. It reports whether the process should compare the registries now.
+func (s *rulesSearch) addReference(url *common.URL) (isDue bool) {
+	if s.hasFirstReference {
+		return false
 	}
-	attribute, _ := url.SubURL.GetAttribute(constant.RegistriesConfigKey)
-	configs, _ := attribute.(map[string]*global.RegistryConfig)
-	for _, u := range configuredRegistries(url.SubURL) {
-		if c := configs[u.id]; u.id != own {
-			r := Registry{
-				Address: c.Address, Namespace: c.Namespace, Username: c.Username, Password: c.Password, Endpoint: c.Params[constant.NacosEndpoint],
-				AccessKey: cmp.Or(c.Params[constant.RegistryAccessKey], c.Params[constant.NacosAccessKey]),
-				SecretKey: cmp.Or(c.Params[constant.RegistrySecretKey], c.Params[constant.NacosSecretKey]),
-			}
-			all = append(all, knownRegistry{r, u.id, knownToReference})
-		}
+	id, isFirst := placeInFile(url.SubURL)
+	if isFirst || s.ofReference == nil || id < s.referenceID {
+		s.ofReference, s.referenceID, s.hasFirstReference = registriesOfReference(url), id, isFirst
 	}
-	return all
+	return isFirst && s.ofServices == nil
 }
 
-// registryOfService returns the registry in url.
-func registryOfService(url *common.URL) knownRegistry {
+// addService receives a registry of a service. It reports whether the server has no other registry.
+func (s *rulesSearch) addService(url *common.URL) (isDue bool) {
 	r := knownRegistry{registryFromURL(url), url.GetParam(constant.RegistryIdKey, ""), defaultOfProvider}
 	if url.SubURL != nil {
 		attribute, _ := url.SubURL.GetAttribute(constant.ProviderConfigKey)
@@ -87,64 +77,122 @@ func registryOfService(url *common.URL) knownRegistry {
 			r.use = usedByService
 		}
 	}
-	return r
+	s.ofServices = append(s.ofServices, r)
+	return r.use == defaultOfProvider
 }
 
-// locateRules selects the Nacos of the rules as soon as the registries allow it. The caller holds f.mu.
-func (f *registryInterceptor) locateRules(found ...knownRegistry) error {
+// registries returns the registries in their order.
+func (s *rulesSearch) registries() []knownRegistry {
+	return slices.SortedFunc(slices.Values(slices.Concat(s.ofServices, s.ofReference)), compareRegistries)
+}
+
+// placeInFile returns the ID of a reference in the configuration file, and whether it has the registries of the file's
+// first reference. dubbo.Load creates references in the order of a map. A reference that no file lists counts as the
+// first one.
+func placeInFile(reference *common.URL) (id string, isFirst bool) {
+	if reference == nil {
+		return "", true
+	}
+	attribute, _ := reference.GetAttribute(constant.ConsumerConfigKey)
+	consumer, _ := attribute.(*global.ConsumerConfig)
+	if consumer == nil {
+		return "", true
+	}
+	var first *global.ReferenceConfig
+	for _, id := range slices.Sorted(maps.Keys(consumer.References)) {
+		r := consumer.References[id]
+		if r == nil || r.URL != "" {
+			continue
+		}
+		first = cmp.Or(first, r)
+		if r.InterfaceName == reference.GetParam(constant.InterfaceKey, "") || id == reference.GetParam(constant.BeanNameKey, "") {
+			return id, slices.Equal(r.RegistryIDs, first.RegistryIDs)
+		}
+	}
+	return "", true
+}
+
+// registriesOfReference returns the registry in url, and the other Nacos registries of the same reference.
+func registriesOfReference(url *common.URL) []knownRegistry {
+	own := url.GetParam(constant.RegistryIdKey, "")
+	all := []knownRegistry{{registryFromURL(url), own, usedByReference}}
+	if url.SubURL == nil {
+		return all
+	}
+	attribute, _ := url.SubURL.GetAttribute(constant.RegistriesConfigKey)
+	configs, _ := attribute.(map[string]*global.RegistryConfig)
+	for _, u := range configuredRegistries(url.SubURL) {
+		if u.id != own {
+			all = append(all, knownRegistry{Registry(settings.FromConfig(configs[u.id])), u.id, usedByReference})
+		}
+	}
+	return all
+}
+
+// prepareSearch makes the search end when a server has exported all services of the program. dubbo-go then initialises
+// its internal services.
+func (f *registryInterceptor) prepareSearch() {
+	server.SetProviderServices(&server.InternalService{Name: extensionName, Init: func(*server.ServiceOptions) (*server.ServiceDefinition, bool) {
+		f.endSearch()
+		f.hasExportedAll.Store(true)
+		return nil, false
+	}})
+	readiness.Of(f.adapter.tracer.Client()).AddForStart(f.checkSearch)
+}
+
+// checkSearch returns an error while dubbo-go is about to bring the rules to a process that has none.
+func (f *registryInterceptor) checkSearch() error {
+	switch {
+	case f.adapter.tracer.Client().Rules().Origin() != sdk.NotLoaded:
+		return nil
+	case f.adapter.registrations.isAwaitingRules.Load():
+		return errors.New("the process is looking for its rules in the registries of dubbo-go")
+	case !f.hasExportedAll.Load() && census.IsRunning(census.Dubbo):
+		return errors.New("the server of dubbo-go has not exported its services yet")
+	}
+	return nil
+}
+
+// locateRules adds a registry to the search, and selects the Nacos of the rules as soon as the registries allow it.
+// The caller holds f.mu.
+func (f *registryInterceptor) locateRules(url *common.URL, add func(*common.URL) (isDue bool)) error {
 	if !f.host.NeedsNacos() {
 		return nil
 	}
-	isFirst := len(f.known) == 0
-	f.known = append(f.known, found...)
-	if isFirst {
-		f.adapter.registrations.isAwaitingRules.Store(true)
-		time.AfterFunc(registrySearchLimit, f.endRegistrySearch)
+	if !f.adapter.registrations.isAwaitingRules.Swap(true) {
+		time.AfterFunc(registrySearchLimit, f.endSearch)
 	}
-	switch use := found[0].use; {
-	case use == usedByService:
-		f.watchExportsOnce.Do(f.watchExports)
+	if !add(url) {
 		return nil
-	case use == knownToReference && !isFirst:
-		return nil
-	default:
-		return f.chooseRules(use == knownToReference)
 	}
+	return f.chooseRules(f.search.ofServices == nil)
 }
 
-// watchExports ends the search when a server has exported all services of the program. dubbo-go then initialises its
-// internal services.
-func (f *registryInterceptor) watchExports() {
-	server.SetProviderServices(&server.InternalService{Name: extensionName, Init: func(*server.ServiceOptions) (*server.ServiceDefinition, bool) {
-		f.endRegistrySearch()
-		return nil, false
-	}})
-}
-
-func (f *registryInterceptor) endRegistrySearch() {
+func (f *registryInterceptor) endSearch() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.host.NeedsNacos() && !f.adapter.isStopping.Load() {
+	if f.adapter.registrations.isAwaitingRules.Load() && f.host.NeedsNacos() && !f.adapter.isStopping.Load() {
 		if err := f.chooseRules(false); err != nil {
-			f.host.Fail(err)
+			fatal.End(f.adapter.tracer.Client(), err)
 		}
 	}
 }
 
 // chooseRules lets the host choose among the known registries, and then sends the registrations that have waited.
 func (f *registryInterceptor) chooseRules(mayWait bool) error {
-	slices.SortFunc(f.known, compareRegistries)
-	configs := make([]nacos.Config, len(f.known))
-	for i, r := range f.known {
-		var err error
-		if configs[i], err = r.nacosConfig(); err != nil {
+	var configs []nacos.Config
+	for _, r := range f.search.registries() {
+		c, err := r.nacosConfig()
+		if err != nil {
 			return err
 		}
+		configs = append(configs, c)
 	}
 	if hasChosen, err := f.host.ChooseNacos(configs, mayWait); !hasChosen {
 		return err
 	}
 	f.adapter.awaitRules()
 	f.adapter.registrations.isAwaitingRules.Store(false)
-	return f.adapter.registrations.flush()
+	f.adapter.sendDelayedRegistrations()
+	return nil
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/follow"
 	"github.com/bluegreen-go/bluegreen/internal/kept"
 	"github.com/bluegreen-go/bluegreen/internal/outcome"
+	"github.com/bluegreen-go/bluegreen/internal/readiness"
 	"github.com/bluegreen-go/bluegreen/internal/wake"
 )
 
@@ -204,8 +205,10 @@ func (c *Client) markSourceOpen() {
 	if !c.sourceOpenedAt.CompareAndSwap(nil, &now) {
 		return
 	}
+	checks := readiness.Of(c)
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	checks.RequireRules()
 	c.connectionStates.Source.Location, c.connectionStates.Reporter.Location = locationOf(c.source), locationOf(c.cfg.reporter)
 }
 

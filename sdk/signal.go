@@ -8,11 +8,17 @@ import (
 	"runtime"
 	"syscall"
 	"time"
+
+	"github.com/bluegreen-go/bluegreen/internal/fatal"
+	"github.com/bluegreen-go/bluegreen/internal/readiness"
 )
 
 // Run blocks until SIGTERM, SIGINT or the end of ctx, and then calls Shutdown with the time
 // limit. A second signal ends the process immediately. The limit must be shorter than the time
 // after which the platform kills the process: terminationGracePeriodSeconds in Kubernetes.
+//
+// Run also stops a process that cannot work, such as one whose registration Nacos has never accepted
+// because of a wrong password, and returns that cause.
 //
 // If the goroutine of main does not call Run, the program may never learn of the signal. Run then
 // repeats the signal one second after the limit.
@@ -27,6 +33,11 @@ func (c *Client) Run(ctx context.Context, limit time.Duration) error {
 	if isMainGoroutine() {
 		c.isMainWaiting.Store(true)
 	}
+	ctx, end := context.WithCancelCause(ctx)
+	defer end(nil)
+	failure := fatal.Context(c)
+	defer context.AfterFunc(failure, func() { end(context.Cause(failure)) })()
+	defer time.AfterFunc(c.cfg.startTimeout, c.waiveRulesWithoutSource).Stop()
 	told, stop := signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	<-told.Done()
@@ -43,6 +54,17 @@ func (c *Client) Run(ctx context.Context, limit time.Duration) error {
 	down, cancel := context.WithTimeout(context.WithoutCancel(ctx), limit)
 	defer cancel()
 	return errors.Join(cause, c.Shutdown(down))
+}
+
+// waiveRulesWithoutSource lets a process become ready that has no location for its rules, such as one that calls only
+// direct addresses.
+func (c *Client) waiveRulesWithoutSource() {
+	checks := readiness.Of(c)
+	c.mu.Lock() // markSourceOpen takes the waiver back under this lock
+	defer c.mu.Unlock()
+	if c.sourceOpenedAt.Load() == nil {
+		checks.WaiveRules()
+	}
 }
 
 // exitGrace is the time after the stop limit in which the program can still end by itself.

@@ -61,13 +61,27 @@ func (t *Tracer) Counters() *Counters { return t.counters }
 
 // Wait blocks until the rules are available, like [sdk.Client.WaitLoaded]: only in the first
 // seconds of a process. After that, it returns immediately. Adapters call it before they decide
-// the root of a request.
+// the root of a request. It does not wait for an [sdk.Opener] that is not open, because the process
+// may never learn where its rules are.
 func (t *Tracer) Wait(ctx context.Context) {
-	if t.isStartupWaitOver.Load() {
+	if t.isStartupWaitOver.Load() || !isOpen(t.client.Source()) {
 		return
 	}
 	if err := t.client.WaitLoaded(ctx); err == nil || ctx.Err() == nil {
 		t.isStartupWaitOver.Store(true)
+	}
+}
+
+func isOpen(source sdk.Source) bool {
+	opener, opensLater := source.(sdk.Opener)
+	if !opensLater {
+		return true
+	}
+	select {
+	case <-opener.Opened():
+		return true
+	default:
+		return false
 	}
 }
 

@@ -51,6 +51,12 @@ func findRunningLibraries() ([]Kind, bool) {
 	return slices.Sorted(maps.Keys(found)), true
 }
 
+// IsRunning reports whether goroutines run for a kind of work. It stops the world for a moment.
+func IsRunning(kind Kind) bool {
+	kinds, _ := findRunningLibraries()
+	return slices.Contains(kinds, kind)
+}
+
 // FunctionNames returns the functions of a stack, with the innermost one first.
 func FunctionNames(stack []uintptr) (names []string) {
 	for frames := runtime.CallersFrames(stack); ; {

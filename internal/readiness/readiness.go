@@ -12,7 +12,9 @@ type Checks struct {
 	mu  sync.Mutex
 	all []func() error
 
-	hasStarted atomic.Bool
+	hasStarted     atomic.Bool
+	areRulesWaived atomic.Bool
+	isRegistered   atomic.Bool
 }
 
 type sharedKey struct{}
@@ -42,9 +44,28 @@ func (c *Checks) AddForStart(check func() error) {
 	})
 }
 
-// EndStart records that the process can work without Nacos: it has been ready with the answers of Nacos, or it has
-// the instance lists of its last run.
+// EndStart records that the process can work without Nacos: it has been ready with the answers of Nacos or without
+// any Nacos, or it has the instance lists of its last run.
 func (c *Checks) EndStart() { c.hasStarted.Store(true) }
+
+// MarkRegistered records that a registry has accepted an instance of the process.
+func (c *Checks) MarkRegistered() { c.isRegistered.Store(true) }
+
+// IsRegistered reports whether any registry has ever accepted an instance of the process.
+func (c *Checks) IsRegistered() bool { return c.isRegistered.Load() }
+
+// WaiveRules records that nothing has told the process where its rules are. It can then be ready without them.
+func (c *Checks) WaiveRules() { c.areRulesWaived.Store(true) }
+
+// RequireRules takes [Checks.WaiveRules] back, unless the process has been ready since.
+func (c *Checks) RequireRules() {
+	if !c.hasStarted.Load() {
+		c.areRulesWaived.Store(false)
+	}
+}
+
+// AreRulesWaived reports whether the process can be ready without rules.
+func (c *Checks) AreRulesWaived() bool { return c.areRulesWaived.Load() }
 
 // Err returns the error of the first check that fails.
 func (c *Checks) Err() error {

@@ -12,13 +12,14 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"time"
 
 	"dubbo.apache.org/dubbo-go/v3"
+	"dubbo.apache.org/dubbo-go/v3/global"
 
 	"gopkg.in/yaml.v3"
 
 	"github.com/bluegreen-go/bluegreen/rpc"
+	"github.com/bluegreen-go/bluegreen/rpc/internal/settings"
 )
 
 // ErrNoNacos is returned if the configuration contains no Nacos registry.
@@ -84,16 +85,7 @@ func (e registryEntry) registry() (rpc.Registry, error) {
 	if name := e.Params["remote-client-name"]; name != "" {
 		return rpc.Registry{}, fmt.Errorf("params.remote-client-name is %q: Install does not support a custom connection name; remove the parameter", name)
 	}
-	r := rpc.Registry{
-		Address: e.Address, Namespace: e.Namespace, Username: e.Username, Password: e.Password,
-		AccessKey: e.Params["nacos.access"], SecretKey: e.Params["nacos.secret"], Endpoint: e.Params["endpoint"],
-	}
-	if e.Timeout == "" {
-		return r, nil
-	}
-	var err error
-	if r.Timeout, err = time.ParseDuration(e.Timeout); err != nil {
-		return rpc.Registry{}, fmt.Errorf("timeout: %w", err)
-	}
-	return r, nil
+	return rpc.Registry(settings.FromConfig(&global.RegistryConfig{
+		Address: e.Address, Namespace: e.Namespace, Username: e.Username, Password: e.Password, Timeout: e.Timeout, Params: e.Params,
+	})), nil
 }

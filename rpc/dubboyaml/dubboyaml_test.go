@@ -37,6 +37,9 @@ dubbo:
 			Address: "127.0.0.1:1,127.0.0.1:2", Namespace: "ns", Username: "u", Password: "geheim", Timeout: 3 * time.Second,
 			AccessKey: "ak", SecretKey: "sk", Endpoint: "e:1",
 		}}},
+		{"folders, and a timeout that dubbo-go ignores",
+			"dubbo:\n  registries:\n    a: {protocol: nacos, address: 'a:1', timeout: 3000, params: {nacos.cacheDir: c, nacos.logDir: l, registry.accesskey: k}}\n",
+			[]rpc.Registry{{Address: "a:1", CacheDir: "c", LogDir: "l", AccessKey: "k"}}},
 		{"several, in the order of their names", `
 dubbo:
   registries:
@@ -84,7 +87,6 @@ func TestRegistriesErrors(t *testing.T) {
 	tests := []struct{ name, yaml, want string }{
 		{"none", "dubbo:\n  application: {name: a}\n", dubboyaml.ErrNoNacos.Error()},
 		{"another one", "dubbo:\n  registries:\n    a: {protocol: zookeeper, address: 'z:1'}\n", dubboyaml.ErrNoNacos.Error()},
-		{"bad timeout", "dubbo:\n  registries:\n    a: {protocol: nacos, address: 'a:1', timeout: soon}\n", "dubbo.registries.a: timeout"},
 		{"another name of the connection", "dubbo:\n  registries:\n    a: {protocol: nacos, address: 'a:1', params: {remote-client-name: x}}\n", "remote-client-name"},
 		{"no mapping", "dubbo:\n  registries: [a]\n", "dubbo.registries"},
 	}

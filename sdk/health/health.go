@@ -40,25 +40,27 @@ func Handler(client *sdk.Client) http.Handler {
 // rules or assumes that no channel is active. A process is also not ready while Nacos refuses its first
 // registration, or a subscription at its start.
 //
+// A process whose source is still not open a start timeout after the call of [sdk.Client.Run] is ready without rules.
+//
 // A process that starts during an outage of Nacos without saved instance lists is not ready until it knows its
 // providers. An outage has no effect on a process that has been ready before it.
 func Ready(client *sdk.Client) (ok bool, why string) {
 	if client.State().Leaving {
 		return false, "shutting down"
 	}
-	origin := client.Rules().Origin()
-	if origin == sdk.NotLoaded {
+	origin, checks := client.Rules().Origin(), readiness.Of(client)
+	if origin == sdk.NotLoaded && !checks.AreRulesWaived() {
 		why := "the rules have not been loaded yet"
 		if err := client.Links().Source.Err; err != nil {
 			why += ": " + err.Error()
 		}
 		return false, why
 	}
-	if err := readiness.Of(client).Err(); err != nil {
+	if err := checks.Err(); err != nil {
 		return false, err.Error()
 	}
-	if origin == sdk.FromSource {
-		readiness.Of(client).EndStart()
+	if origin == sdk.FromSource || origin == sdk.NotLoaded {
+		checks.EndStart()
 	}
 	return true, "ready, rules: " + origin.String()
 }

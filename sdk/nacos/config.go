@@ -95,6 +95,10 @@ func newFieldError(field, format string, args ...any) error {
 	return &ConfigError{Field: field, Err: fmt.Errorf(format, args...)}
 }
 
+func newEndpointError(endpoint string) error {
+	return newFieldError("Endpoint", "%q is not host:port", endpoint)
+}
+
 // withDefaults sets the defaults and validates the configuration.
 func (c Config) withDefaults() (Config, error) {
 	c, err := c.normalizeAddress()
@@ -104,8 +108,8 @@ func (c Config) withDefaults() (Config, error) {
 	if c.Address == "" && c.Endpoint == "" {
 		return c, newFieldError("Address", "required unless Endpoint is set")
 	}
-	if strings.Contains(c.Endpoint, "/") {
-		return c, newFieldError("Endpoint", "%q is not host:port", c.Endpoint)
+	if strings.Contains(c.Endpoint, "://") {
+		return c, newEndpointError(c.Endpoint)
 	}
 	if c.Group == "" {
 		c.Group = sdk.Group

@@ -2,6 +2,7 @@ package nacos
 
 import (
 	"errors"
+	"strings"
 	"time"
 
 	"github.com/nacos-group/nacos-sdk-go/v2/common/constant"
@@ -155,6 +156,9 @@ func (e *envReader) validate(c Config) error {
 	c, err := c.withDefaults()
 	if err == nil {
 		_, err = c.parseServers()
+	}
+	if err == nil && e.variableByField["Endpoint"] != "" && strings.Contains(c.Endpoint, "/") {
+		err = newEndpointError(c.Endpoint) // nacos-sdk-go adds /nacos to a path, so a copied one is nearly always wrong
 	}
 	if wrong, ok := errors.AsType[*ConfigError](err); ok {
 		wrong.Env = e.variableByField[wrong.Field]

@@ -2,9 +2,11 @@ package nacos
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -74,12 +76,7 @@ func Open(cfg Config) (*Nacos, error) {
 	if err := installLogger(cfg); err != nil {
 		return nil, err
 	}
-	if cfg.CacheDir != "" {
-		if err := os.MkdirAll(cfg.CacheDir, 0o750); err != nil {
-			return nil, err
-		}
-	}
-	dir, err := os.MkdirTemp(cfg.CacheDir, "bluegreen-nacos-")
+	dir, err := makeCacheDir(cfg.CacheDir)
 	if err != nil {
 		return nil, fmt.Errorf("nacos: %w", err)
 	}
@@ -100,6 +97,22 @@ func Open(cfg Config) (*Nacos, error) {
 	n.embedded = embeddedCluster{put: n.put, loadCached: n.loadCached, loadStored: n.loadStored, log: n.cfg.Logger}
 	n.reporter = newReporter(n)
 	return n, nil
+}
+
+// makeCacheDir creates a directory for the files of nacos-sdk-go below parent. If parent is "" and the system has no
+// writable directory for temporary files, it returns a path that does not exist: nacos-sdk-go works without its files.
+func makeCacheDir(parent string) (string, error) {
+	const prefix = "bluegreen-nacos-"
+	if parent != "" {
+		if err := os.MkdirAll(parent, 0o750); err != nil {
+			return "", err
+		}
+		return os.MkdirTemp(parent, prefix)
+	}
+	if dir, err := os.MkdirTemp("", prefix); err == nil {
+		return dir, nil
+	}
+	return filepath.Join(os.TempDir(), prefix+rand.Text()), nil
 }
 
 // withClient calls f with the config client, and again after temporary refusals. It waits no longer than ctx allows.
@@ -156,6 +169,9 @@ func (n *Nacos) Close(ctx context.Context) error {
 	n.reportLists.forget()
 	if err != nil {
 		err = fmt.Errorf("nacos: failed to close the connection: %w", err)
+	}
+	if _, missing := os.Stat(n.dir); missing != nil {
+		return err
 	}
 	return errors.Join(err, naming.RemoveAll(n.dir))
 }

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/libversion"
+	"github.com/bluegreen-go/bluegreen/internal/selfreport"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -31,8 +31,8 @@ func Start(application string, cfg Config, opts ...sdk.Option) (*sdk.Client, err
 		return nil, errors.Join(err, n.Close(ctx))
 	}
 	client.OnShutdown(sdk.StopClients, "nacos", n.Close)
-	if losses := libversion.Losses(); len(losses) > 0 {
-		client.AddPart(libversion.Section, sdk.SectionFunc(func() any { return losses }))
+	for _, s := range selfreport.Sections() {
+		client.AddPart(s.Name, sdk.SectionFunc(s.Value))
 	}
 	return client, nil
 }

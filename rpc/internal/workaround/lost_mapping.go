@@ -65,7 +65,7 @@ func (m retryingMapping) Map(url *common.URL) (err error) {
 		if firstRefusal.IsZero() { // the first write may have waited long for Nacos, together with its rival
 			firstRefusal = time.Now()
 		}
-		if time.Since(firstRefusal) > mappingRetryTimeout {
+		if time.Since(firstRefusal) > mappingRetryTimeout || isLoginFailure(err) { // MetadataWriter has repeated the login
 			return err
 		}
 		m.client.Logger().Warn("bluegreen: failed to publish the interface-to-application mapping; retrying", "interface", url.GetParam(constant.InterfaceKey, ""), "error", err)

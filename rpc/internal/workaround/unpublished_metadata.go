@@ -11,6 +11,7 @@ package workaround
 
 import (
 	"context"
+	"fmt"
 	"log/slog"
 	"regexp"
 	"sync/atomic"
@@ -24,6 +25,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/internal/nacos/refusal"
 	"github.com/bluegreen-go/bluegreen/internal/pause"
+	"github.com/bluegreen-go/bluegreen/internal/readiness"
 	"github.com/bluegreen-go/bluegreen/internal/stopphase"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -32,6 +34,7 @@ import (
 type MetadataWriter struct {
 	log           *slog.Logger
 	ctx           context.Context // ends after the servers have stopped, because an error would stop them early
+	admission     *readiness.Admission
 	isStopping    atomic.Bool
 	pendingWrites atomic.Int32
 }
@@ -40,7 +43,7 @@ type MetadataWriter struct {
 // from now on.
 func RetryMetadataWrites(client *sdk.Client) *MetadataWriter {
 	ctx, cancel := context.WithCancel(context.Background())
-	w := &MetadataWriter{log: client.Logger(), ctx: ctx}
+	w := &MetadataWriter{log: client.Logger(), ctx: ctx, admission: readiness.Of(client).NewAdmission()}
 	client.OnShutdown(stopphase.Deregister, "new metadata writes", func(context.Context) error {
 		w.isStopping.Store(true)
 		return nil
@@ -73,6 +76,25 @@ func isUnavailable(err error) bool {
 // loginFailure matches the errors for a request without a valid token. nacos-sdk-go drops the reason of a failed read.
 var loginFailure = regexp.MustCompile(`(?i)user not found|token (invalid|expired)|read config from both server and cache fail`)
 
+func isLoginFailure(err error) bool {
+	return err != nil && !isUnavailable(err) && loginFailure.MatchString(err.Error())
+}
+
+// attempt writes once. A starting process is not ready while Nacos rejects its login.
+func (w *MetadataWriter) attempt(write func() error) error {
+	w.admission.Begin()
+	err := write()
+	switch {
+	case err == nil:
+		w.admission.Accept()
+	case isLoginFailure(err):
+		w.admission.Refuse(fmt.Errorf("the metadata of dubbo-go are not published; check the user and the password of Nacos: %w", err))
+	default:
+		w.admission.Postpone()
+	}
+	return err
+}
+
 // retry repeats a write while Nacos is unavailable, and for a limited time while it rejects the login.
 // A write that is part of the stop has one attempt.
 func (w *MetadataWriter) retry(write func() error) error {
@@ -85,15 +107,18 @@ func (w *MetadataWriter) retry(write func() error) error {
 			availableSince = time.Now()
 			return true
 		}
-		return err != nil && loginFailure.MatchString(err.Error()) && time.Since(availableSince) < refusal.LoginGracePeriod
+		return isLoginFailure(err) && time.Since(availableSince) < refusal.LoginGracePeriod
 	}
-	err := write()
+	err := w.attempt(write)
 	if isPartOfStop || !isRepeatable(err) {
 		return err
 	}
 	w.log.Warn("bluegreen: failed to publish the metadata of dubbo-go; the process registers when Nacos is available", "error", err)
 	for delays := refusal.Backoff.Start(); isRepeatable(err) && pause.For(w.ctx, delays.Next()); {
-		err = write()
+		err = w.attempt(write)
+	}
+	if isLoginFailure(err) && !w.isStopping.Load() {
+		w.log.Error("bluegreen: Nacos keeps refusing the metadata of dubbo-go; check the user and the password", "error", err)
 	}
 	return err
 }

@@ -12,6 +12,8 @@ import (
 	"dubbo.apache.org/dubbo-go/v3/common"
 	"dubbo.apache.org/dubbo-go/v3/metadata/info"
 	"dubbo.apache.org/dubbo-go/v3/metadata/report"
+
+	"github.com/bluegreen-go/bluegreen/internal/readiness"
 )
 
 const disconnected = "Could not publish the metadata: client not connected, current status:STARTING"
@@ -32,7 +34,7 @@ func TestMetadataWritesWaitOnlyForAnUnavailableNacos(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), 10*time.Minute)
 			defer cancel()
-			w := &MetadataWriter{log: slog.New(slog.DiscardHandler), ctx: ctx}
+			w := &MetadataWriter{log: slog.New(slog.DiscardHandler), ctx: ctx, admission: new(readiness.Checks).NewAdmission()}
 			w.isStopping.Store(c.isStopping)
 			began := time.Now()
 			err := w.retry(func() error {
@@ -77,7 +79,7 @@ func TestStopDoesNotChangePendingMetadata(t *testing.T) {
 			t.Fatal(err)
 		}
 		nacos := &recoveringReport{outageEnd: time.Now().Add(time.Minute)}
-		retrying := retryingReport{nacos, &MetadataWriter{log: slog.New(slog.DiscardHandler), ctx: t.Context()}}
+		retrying := retryingReport{nacos, &MetadataWriter{log: slog.New(slog.DiscardHandler), ctx: t.Context(), admission: new(readiness.Checks).NewAdmission()}}
 		time.AfterFunc(time.Second, func() { metadata.RemoveService(service) })
 
 		err = retrying.PublishAppMetadata("order", "7", metadata)
