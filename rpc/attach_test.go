@@ -8,7 +8,6 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 	"github.com/bluegreen-go/bluegreen/sdk"
-	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 )
 
 // A program that calls bluegreen.Start configures the address of Nacos only in dubbo-go's
@@ -21,13 +20,8 @@ func TestStartFindsTheRegistryOfDubbo(t *testing.T) {
 			t.Parallel()
 			w := newTestRegistry(t, activeChannel("checkout", 1, 1, 3, "order"))
 			w.registrationMode = mode
-			short := func(app, color string, consume ...string) *dubbotest.Node {
-				cfg := w.config(app, color, consume...)
-				cfg.UseAppStart, cfg.Env = true, []string{nacos.EnvAddress + "="}
-				return w.launch(cfg)
-			}
-			blue, green := short("order", "blue"), short("order", "green")
-			gateway := short("gateway", "", "x.order")
+			blue, green := w.start("order", "blue"), w.start("order", "green")
+			gateway := w.start("gateway", "", "x.order")
 			w.awaitConverged(1, blue, green, gateway)
 			got := gateway.Call("x.order", "", 100, 2)
 			wantSticky(t, got)

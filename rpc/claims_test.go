@@ -11,7 +11,6 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 	"github.com/bluegreen-go/bluegreen/sdk"
-	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 )
 
 func TestServerWithoutItsPortIsNotRegistered(t *testing.T) {
@@ -76,7 +75,6 @@ func TestProcessesWithTwoRegistriesFindTheirRules(t *testing.T) {
 	w.awaitConverged(1, w.start("order", "green"))
 	for _, consume := range [][]string{nil, nil, nil, {"x.stock"}} {
 		cfg := w.configFromFile("order", "blue", consume, registry+", namespace: base", registry)
-		cfg.UseAppStart, cfg.Env = true, []string{nacos.EnvAddress + "="}
 		n := w.launch(cfg)
 		w.awaitConverged(1, n)
 		report := n.State()

@@ -12,7 +12,6 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/test/dubbotest"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/internal/test/tier"
-	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 )
 
 // A process finds the registry and the rules through the address server in dubbo-go's
@@ -32,7 +31,6 @@ func TestAddressServerUnavailableAtStart(t *testing.T) {
 	t.Cleanup(addresses.Close)
 	unused := fmt.Sprint("127.0.0.1:", freeport.New(t)) // dubbo-go requires an address, and ignores it
 	cfg := w.configFromFile("order", "blue", nil, nacosRegistryYAML(unused, dubbotest.Interface)+", params: {endpoint: '"+addresses.Listener.Addr().String()+"'}")
-	cfg.UseAppStart, cfg.Env = true, []string{nacos.EnvAddress + "="}
 	n := dubbotest.Spawn(t, cfg)
 	eventually.True(t, "the process notices the outage", func() bool {
 		return strings.Contains(n.Log(), "waiting for the address server") || strings.Contains(n.Log(), "the traffic rules are not loaded")

@@ -17,7 +17,10 @@ import (
 func (w *testRegistry) startWithSpecialSettings(app, color string, s dubbotest.Overrides, consume ...string) *dubbotest.Node {
 	w.t.Helper()
 	cfg := w.config(app, color, consume...)
-	cfg.Overrides = s
+	cfg.Overrides, cfg.UseInstall = s, s.ClientName != "" // bluegreen.Start refuses a named connection
+	if s.DirectURLs != nil {
+		cfg.RulesAddr = cfg.Registry // no reference leads to it
+	}
 	return w.launch(cfg)
 }
 

@@ -35,21 +35,27 @@ func (w *testRegistry) configWithTLS(address, ca, cert, key, color string) dubbo
 	return cfg
 }
 
-// dubbo-go v3.3.2 does not support TLS for its registries. The connection that Install creates
+// dubbo-go v3.3.2 does not support TLS for its registries. The connection that the SDK creates
 // does, and dubbo-go uses it.
 func TestRegistryOverTLS(t *testing.T) {
 	tier.Processes(t)
 	t.Parallel()
 	files := tlstest.New(t)
 	for _, tt := range []struct {
-		name      string
-		mutual    bool
-		cert, key string
-	}{{"CA", false, "", ""}, {"mutual", true, files.ClientCert, files.ClientKey}} {
+		name       string
+		mutual     bool
+		cert, key  string
+		useInstall bool
+	}{
+		{"CA", false, "", "", false}, {"mutual", true, files.ClientCert, files.ClientKey, false},
+		{"CA with Install", false, "", "", true}, {"mutual with Install", true, files.ClientCert, files.ClientKey, true},
+	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
 			w := newTestRegistry(t, blueDrainedChannel(1))
-			n := dubbotest.Start(t, w.configWithTLS(w.startTLSProxy(files, tt.mutual), files.CA, tt.cert, tt.key, "blue"))
+			cfg := w.configWithTLS(w.startTLSProxy(files, tt.mutual), files.CA, tt.cert, tt.key, "blue")
+			cfg.UseInstall = tt.useInstall
+			n := dubbotest.Start(t, cfg)
 			wantRegisteredDisabled(t, w.nacosServer, n, "providers:x.order::")
 			w.publish(channelWithStages(2, 1, 1, sdk.Full, sdk.Full))
 			eventually.True(t, "it follows", func() bool {
@@ -110,7 +116,7 @@ func TestUntrustedCertificateOfSeparateRegistryIsLogged(t *testing.T) {
 	w := newTestRegistry(t, blueDrainedChannel(1))
 	address := w.startTLSProxy(other, false)
 	cfg := w.configWithTLS(address, files.CA, "", "", "blue")
-	cfg.YAML.RulesAddr = w.startTLSProxy(files, false)
+	cfg.YAML.RulesAddr, cfg.UseInstall = w.startTLSProxy(files, false), true // only Install can give another Nacos TLS
 	n := dubbotest.Spawn(t, cfg)
 	eventually.True(t, "the log says why", func() bool {
 		for line := range strings.Lines(n.Log()) {

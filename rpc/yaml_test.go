@@ -158,17 +158,25 @@ func TestRegistryAddressFormats(t *testing.T) {
 		{"context path", func(a string) string { return a + "/nacos" }, nil},
 		{"scheme and context path", func(a string) string { return "nacos://" + a + "/nacos" }, nil},
 		{"query", func(a string) string { return "nacos://" + a + "?group=x" }, nil},
+		{"two servers with context paths", func(a string) string { return a + "/nacos," + a + "/nacos" }, nil},
 		{"two servers", func(a string) string { return a + "," + a }, nil},
 	} {
-		t.Run(c.name, func(t *testing.T) {
-			t.Parallel()
-			w := newTestRegistry(t, blueDrainedChannel(1))
-			cfg := w.configFromFile("order", "blue", nil, nacosRegistryYAML(c.file(w.nacosServer.Addr()), dubbotest.Interface))
-			if c.told != nil {
-				cfg.YAML.InstallAddrs = []string{c.told(w.nacosServer.Addr())}
+		for _, useInstall := range []bool{false, true} {
+			if c.told != nil && !useInstall {
+				continue
 			}
-			wantRegisteredDisabled(t, w.nacosServer, dubbotest.Start(t, cfg), "providers:x.order::")
-		})
+			t.Run(fmt.Sprintf("%s, Install %t", c.name, useInstall), func(t *testing.T) {
+				t.Parallel()
+				w := newTestRegistry(t, blueDrainedChannel(1))
+				cfg := w.configFromFile("order", "blue", nil, nacosRegistryYAML(c.file(w.nacosServer.Addr()), dubbotest.Interface))
+				if cfg.UseInstall = useInstall; c.told != nil {
+					cfg.YAML.InstallAddrs = []string{c.told(w.nacosServer.Addr())}
+				}
+				n := dubbotest.Start(t, cfg)
+				wantRegisteredDisabled(t, w.nacosServer, n, "providers:x.order::")
+				w.awaitConverged(1, n)
+			})
+		}
 	}
 }
 

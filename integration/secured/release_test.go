@@ -93,7 +93,7 @@ func checkCallsReachColor(t *testing.T, caller *dubbotest.Node, color sdk.Color)
 // application, which needs the most permissions.
 func startDubboProcess(t *testing.T, login sdknacos.Config, app, color, version string) *dubbotest.Node {
 	t.Helper()
-	cfg := dubbotest.Config{App: app, Color: color, Version: version, UseAppStart: true, Env: []string{sdknacos.EnvGroup + "=" + login.Group}}
+	cfg := dubbotest.Config{App: app, Color: color, Version: version, Env: []string{sdknacos.EnvGroup + "=" + login.Group}}
 	mode, role := "service", "consumer: {check: false, request-timeout: 2m, references: {x.seat: {interface: x.seat, check: false}}}"
 	if color == "" {
 		cfg.Consume = []string{"x.seat"}

@@ -72,3 +72,9 @@ func (n *Node) InstallAgain() string {
 	n.t.Helper()
 	return n.runCommand(command{Op: "install"}).Error
 }
+
+// NotReady returns why the readiness probe of the node fails, or "" if it succeeds.
+func (n *Node) NotReady() string {
+	n.t.Helper()
+	return n.runCommand(command{Op: "ready"}).Error
+}

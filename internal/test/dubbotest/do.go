@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/rpc"
+	"github.com/bluegreen-go/bluegreen/sdk/health"
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
@@ -54,13 +55,14 @@ func (n *node) executeSDKCommand(c command, a *answer) {
 		s := n.sdk.State()
 		a.State = &s
 		return
+	case "ready":
+		if isReady, why := health.Ready(n.sdk); !isReady {
+			a.Error = why
+		}
+		return
 	case "counts":
 		s := n.tracer.Counters().Snapshot()
 		a.Counts = &s
-		return
-	}
-	if n.installed == nil {
-		a.Error = "node with bluegreen.Start"
 		return
 	}
 	switch c.Op {

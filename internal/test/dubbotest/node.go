@@ -5,10 +5,10 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"os/signal"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -21,7 +21,6 @@ import (
 	"dubbo.apache.org/dubbo-go/v3/client"
 	"dubbo.apache.org/dubbo-go/v3/common/constant"
 	"dubbo.apache.org/dubbo-go/v3/filter/generic"
-	"dubbo.apache.org/dubbo-go/v3/graceful_shutdown"
 	dubbolog "dubbo.apache.org/dubbo-go/v3/logger"
 	"dubbo.apache.org/dubbo-go/v3/metadata"
 	"dubbo.apache.org/dubbo-go/v3/protocol"
@@ -30,13 +29,12 @@ import (
 
 	gxtime "github.com/dubbogo/gost/time"
 
-	"github.com/bluegreen-go/bluegreen"
+	"github.com/bluegreen-go/bluegreen/internal/fatal"
 	"github.com/bluegreen-go/bluegreen/internal/test/endings"
 	"github.com/bluegreen-go/bluegreen/internal/test/login"
 	"github.com/bluegreen-go/bluegreen/registry"
 	"github.com/bluegreen-go/bluegreen/rpc"
 	"github.com/bluegreen-go/bluegreen/sdk"
-	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
@@ -63,6 +61,7 @@ type Config struct {
 	Provide          []string // interfaces to provide
 	Consume          []string // interfaces to subscribe to at the start
 	WithoutSDK       bool     // without the SDK
+	StartTimeoutMs   int      // start timeout of the SDK; 0 for the default
 	PollMs           int      // poll interval of the rules; 0 for the default
 	Dir              string   // for caches and logs
 	ReconcileSeconds int      // reconcile interval in seconds; 0 for the default
@@ -91,7 +90,7 @@ type Config struct {
 	FullWeight      int       // weight of the larger share; 0 for the default
 	OTLPAddr        string    // host:port that receives spans by OTLP over HTTP; "" for no spans
 	Overrides       Overrides // unusual settings
-	UseAppStart     bool      // use bluegreen.Start, which detects the registries itself
+	UseInstall      bool      // use nacos.Start and rpc.Install instead of bluegreen.Start; their own settings imply it
 	Env             []string  // further environment variables, key=value
 }
 
@@ -144,7 +143,6 @@ func Main() {
 // node is the state of a node in its own process.
 type node struct {
 	cfg       Config
-	app       *bluegreen.App // only with Short
 	sdk       *sdk.Client
 	tracer    *tracing.Tracer
 	installed *rpc.Installed
@@ -184,9 +182,14 @@ func run(cfg Config) error {
 	if !cfg.WithoutSDK { // otherwise dubbo-go handles the signal
 		signal.Notify(signals, syscall.SIGTERM)
 	}
-	stopped := make(chan error, 1)
+	stopped, failed := make(chan error, 1), context.Background()
+	if !cfg.WithoutSDK {
+		failed = fatal.Context(n.sdk)
+	}
 	for {
 		select {
+		case <-failed.Done():
+			return errors.Join(context.Cause(failed), n.stop())
 		case <-signals: // the node executes commands during this stop
 			go func() { stopped <- n.stop() }()
 		case err := <-stopped:
@@ -222,7 +225,7 @@ func (n *node) printAnswer(a answer) {
 func (n *node) start() (err error) {
 	n.registerFilters()
 	if !n.cfg.WithoutSDK {
-		if err := n.installSDK(); err != nil {
+		if err := n.startSDK(); err != nil {
 			return err
 		}
 	}
@@ -258,52 +261,6 @@ func (n *node) newClient() (*client.Client, error) {
 	return n.instance.NewClient(client.WithClientNoCheck(), client.WithClientRetries(n.cfg.Retries), client.WithClientRequestTimeout(n.timeout()))
 }
 
-func (n *node) installSDK() (err error) {
-	opts := []sdk.Option{sdk.WithLastGoodFile(filepath.Join(n.cfg.Dir, "last-good.yaml"))}
-	if n.cfg.PollMs > 0 {
-		opts = append(opts, sdk.WithPollInterval(time.Duration(n.cfg.PollMs)*time.Millisecond))
-	}
-	if n.cfg.UseAppStart {
-		if n.app, err = bluegreen.Start(n.cfg.App, bluegreen.WithClient(opts...)); err == nil {
-			n.sdk, n.tracer = n.app.Client(), n.app.Tracer()
-		}
-		return err
-	}
-	n.sdk, err = nacos.Start(n.cfg.App, n.rulesConfig(), opts...)
-	if err != nil {
-		return err
-	}
-	n.tracer = tracing.New(n.sdk)
-	var naming []registry.Option
-	if n.cfg.ReconcileSeconds > 0 {
-		naming = append(naming, registry.WithReconcileInterval(time.Duration(n.cfg.ReconcileSeconds)*time.Second))
-	}
-	if n.cfg.FullWeight > 0 {
-		naming = append(naming, registry.WithFullWeight(n.cfg.FullWeight))
-	}
-	registries, err := n.registries()
-	if err != nil {
-		return err
-	}
-	n.installed, err = rpc.Install(n.tracer, registries, append(n.stopOptions(), rpc.WithRegistryOptions(naming...))...)
-	return err
-}
-
-func (n *node) registry() rpc.Registry {
-	address := n.cfg.InstallAddr
-	if address == "" {
-		address = n.cfg.Registry
-	}
-	return rpc.Registry{Address: address, Username: login.User, Password: login.Password, CacheDir: filepath.Join(n.cfg.Dir, "naming"), LogDir: filepath.Join(n.cfg.Dir, "log")}
-}
-
-func (n *node) stopOptions() []rpc.Option {
-	if !n.cfg.SkipStopNotice {
-		return nil
-	}
-	return []rpc.Option{rpc.WithShutdown(graceful_shutdown.WithConsumerUpdateWaitTime(time.Millisecond))}
-}
-
 func (n *node) newInstance() (*dubbo.Instance, error) {
 	opts := []dubbo.InstanceOption{
 		dubbo.WithName(n.cfg.App),
@@ -313,7 +270,7 @@ func (n *node) newInstance() (*dubbo.Instance, error) {
 			metadata.WithUsername(login.User), metadata.WithPassword(login.Password)),
 		dubbo.WithLogger(dubbolog.WithZap(), dubbolog.WithLevel(cmp.Or(n.cfg.LogLevel, "error"))),
 	}
-	opts = slices.Concat(opts, n.tracingOptions(), n.cfg.Overrides.instanceOptions())
+	opts = slices.Concat(opts, n.tracingOptions(), n.cfg.Overrides.instanceOptions(), n.shutdownOptions())
 	for i, address := range n.cfg.ExtraRegistries {
 		opts = append(opts, dubbo.WithRegistry(append(n.registryOptions(address), dubboregistry.WithID("more"+strconv.Itoa(i)))...))
 	}
@@ -390,7 +347,7 @@ func (n *node) stop() error {
 	if n.sdk == nil {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), cmp.Or(n.cfg.Overrides.StopWait, 40*time.Second))
+	ctx, cancel := context.WithTimeout(context.Background(), n.stopLimit())
 	defer cancel()
 	return n.sdk.Shutdown(ctx)
 }

@@ -8,6 +8,7 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -90,7 +91,7 @@ func Spawn(t testing.TB, cfg Config) *Node {
 	n.cmd.Env = append(os.Environ(), EnvNode+"="+string(raw),
 		sdk.EnvColor+"="+cfg.Color, sdk.EnvLane+"="+cfg.Lane, sdk.EnvVersion+"="+cfg.Version, sdk.EnvService+"="+cfg.Service,
 		"nacos_app_conn_labels=app="+cfg.App+",color="+cfg.Color, "OTEL_BSP_SCHEDULE_DELAY=50")
-	n.cmd.Env = append(n.cmd.Env, cfg.Env...)
+	n.cmd.Env = slices.Concat(n.cmd.Env, cfg.startEnvironment(), cfg.Env)
 	n.cmd.Dir = cfg.Dir
 	n.cmd.Stderr = &n.stderr
 	n.cmd.SysProcAttr = procattr.DieWithParent()

@@ -7,7 +7,6 @@ import (
 	"dubbo.apache.org/dubbo-go/v3/client"
 	"dubbo.apache.org/dubbo-go/v3/common/constant"
 	"dubbo.apache.org/dubbo-go/v3/global"
-	"dubbo.apache.org/dubbo-go/v3/graceful_shutdown"
 	dubboregistry "dubbo.apache.org/dubbo-go/v3/registry"
 	"dubbo.apache.org/dubbo-go/v3/server"
 )
@@ -35,9 +34,6 @@ type Overrides struct {
 func (s *Overrides) instanceOptions() (opts []dubbo.InstanceOption) {
 	if s.Tag != "" {
 		opts = append(opts, dubbo.WithTag(s.Tag))
-	}
-	if s.StopWait > 0 {
-		opts = append(opts, dubbo.WithShutdown(graceful_shutdown.WithStepTimeout(s.StopWait), graceful_shutdown.WithTimeout(s.StopWait)))
 	}
 	return opts
 }

@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"strconv"
+	"strings"
 
 	"dubbo.apache.org/dubbo-go/v3"
 	"dubbo.apache.org/dubbo-go/v3/client"
@@ -81,18 +82,18 @@ func (n *node) rulesConfig() nacos.Config {
 // ShutdownCallbackLine is logged by a shutdown callback that a node adds after dubbo.Load.
 const ShutdownCallbackLine = "node: the shutdown callback runs"
 
-// startFromFile starts dubbo-go with the configuration file.
+// startFromFile starts dubbo-go with the configuration file. The ID of a reference there is the last part of its interface.
 func (n *node) startFromFile() error {
 	for _, iface := range n.cfg.Provide {
 		dubbo.SetProviderServiceWithInfo(&Echo{node: n}, serviceInfo(iface))
 	}
 	for _, iface := range n.cfg.Consume {
-		dubbo.SetConsumerServiceWithInfo(&Echo{node: n}, &client.ClientInfo{
+		dubbo.SetConsumerServiceWithInfo(&Echo{node: n, iface: iface[strings.LastIndex(iface, ".")+1:]}, &client.ClientInfo{
 			InterfaceName: iface, MethodNames: []string{Method},
 			ConnectionInjectFunc: func(_ any, conn *client.Connection) { n.stubs[iface] = conn },
 		})
 	}
-	if err := dubbo.Load(dubbo.WithBytes([]byte(n.cfg.YAML.Text))); err != nil {
+	if err := dubbo.Load(dubbo.WithBytes([]byte(n.cfg.YAML.Text + n.shutdownYAML()))); err != nil {
 		return err
 	}
 	extension.AddCustomShutdownCallback(func() { fmt.Fprintln(os.Stderr, ShutdownCallbackLine) })
