@@ -27,6 +27,11 @@ ROWS ?= all
 SEED ?= 1
 N ?= 300
 
+# The stories to run, as for go test -run. With SEEDS=20, each runs with so many seeds and is judged by its rate.
+RUN ?= .
+SEEDS ?= 0
+STORIES := cmd/bluegreen/internal/stories
+
 # The packages that use dubbo-go, nacos-sdk-go or grpc-go, and the versions or branches for make upstream.
 ADAPTERS ?= ./rpc/... ./registry/... ./internal/nacos/... ./sdk/nacos ./bgconfig ./bggrpc
 DUBBO_GO ?= latest
@@ -55,7 +60,7 @@ RACE := -race -gcflags=gopkg.in/yaml.v3=-race=false -vet=off -p 4 -timeout 40m -
 ONE_THREAD := -cpu 1
 FAKE_TIME = $(GO) list -test -f '{{.ImportPath}} {{.Deps}}' ./... | sed -n 's,^\([^ ]*\)\.test .*testing/synctest.*,\1,p'
 
-SLOWEST := ./internal/test/journey ./cmd/bluegreen/internal/stories ./control/run ./control/run/internal/record ./control/gate ./mq/rmq
+SLOWEST := ./internal/test/journey ./control/run ./control/run/internal/record ./control/gate ./mq/rmq
 
 # The tests that call tier.Processes, in the folders IN but not in EXCEPT.
 IN ?= .
@@ -67,7 +72,7 @@ UNRACED_FOLDERS = $(shell printf '%s\n' $(MARKED_FOLDERS) | grep -E '$(UNRACED)'
 RACED_FOLDERS = $(filter-out $(UNRACED_FOLDERS),$(MARKED_FOLDERS))
 
 .DEFAULT_GOAL := help
-.PHONY: help test race library-races upstream processes world journeys real-journeys lint lint-tests linters cross-vet vuln api screenshots integration kubernetes other-servers soak soak-packages shop fuzz bench figures clean
+.PHONY: help test race library-races upstream processes stories story-program world journeys real-journeys lint lint-tests linters cross-vet vuln api screenshots integration kubernetes other-servers soak soak-packages shop fuzz bench figures clean
 
 help: ## Show this list
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | awk -F':.*## ' '{printf "  make %-14s %s\n", $$1, $$2}'
@@ -118,10 +123,23 @@ upstream: ## The adapters with the newest dubbo-go, nacos-sdk-go and grpc-go, th
 	$(GO) build ./...
 	$(GO) test -vet=off -count=1 -run 'Query|EachKindOfGate' ./internal/promquery ./control/gate
 
-world: ## Whole releases with random faults on a virtual clock; SEED=1 N=300, or STORY='outage/40s@deploy-blue'
-	@mkdir -p bin/journals
-	$(GO) test -vet=off -c -o bin/stories ./cmd/bluegreen/internal/stories
-	bin/stories -test.run 'TestRandomStories$(if $(STORY),,|TestRandomTrains|TestColoursThatDiffer)' -seed $(SEED) -n $(N) -story '$(STORY)' -journals bin/journals
+# These flags change Go's runtime, so that a seed replays its run. They are empty where that is impossible.
+REPLAY_FLAGS = $(GO) run ./internal/test/replay/overlay bin/overlay
+
+# After a panic, the exit code is 2, and no test can print its command.
+RUN_STORIES = cd $(STORIES) && "$(CURDIR)/bin/stories.test" -seed $(SEED) -journals "$(CURDIR)/bin/journals"
+EXPLAIN_PANIC = { test $$? -ne 2 || { echo 'the last story was:'; cat "$(CURDIR)/bin/journals/running.txt"; }; false; }
+
+story-program:
+	@mkdir -p bin/journals && : >bin/journals/running.txt
+	flags=$$($(REPLAY_FLAGS)) && $(GO) test $$flags -vet=off -c -o bin/ ./internal/test/replay ./$(STORIES)
+
+stories: story-program ## The stories of the simulated world; a seed replays its run. RUN=TestNamedStories/good_code SEED=1, SEEDS=20, ARGS=-update
+	$(if $(filter .,$(value RUN)),bin/replay.test)
+	$(RUN_STORIES) $(if $(BLUEGREEN_SOAK),,-test.short) -test.run '$(value RUN)' -seeds $(SEEDS) $(ARGS) || $(EXPLAIN_PANIC)
+
+world: story-program ## Whole releases with random faults on a virtual clock; SEED=1 N=300, or STORY='outage/40s@deploy-blue'
+	$(RUN_STORIES) -test.run 'TestRandomStories$(if $(STORY),,|TestRandomTrains|TestColoursThatDiffer)' -n $(N) -story '$(STORY)' || $(EXPLAIN_PANIC)
 
 journeys: ## Releases as users run them: the built command, real processes, default gates; ROWS=short
 	BLUEGREEN_JOURNEYS=$(ROWS) $(GO) test -vet=off -count=1 -v -parallel 10 -timeout 1h -skip TestQuickRelease ./internal/test/journey
@@ -186,7 +204,7 @@ other-servers: ## A release on ten settings of the servers, the message ledger o
 
 # make -n runs each line that calls make, so these lines call nothing else.
 soak: ## The long form of all tests: exhaustive models, thousands of schedules; takes hours
-	BLUEGREEN_SOAK=1 $(MAKE) -k -j1 soak-packages integration kubernetes journeys || failed=1; \
+	BLUEGREEN_SOAK=1 $(MAKE) -k -j1 soak-packages stories integration kubernetes journeys || failed=1; \
 	$(MAKE) -k -j1 other-servers real-journeys || failed=1; \
 	test -z "$$failed"
 

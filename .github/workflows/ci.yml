@@ -12,7 +12,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix: # together: .ci/run all
-        parts: [lint lint_tests, test world shop, race, rpc processes, journeys, releases, servers, kubernetes kubernetes_java frameworks, benchmarks prometheus]
+        parts: [lint lint_tests, test shop, stories world, race, rpc processes, journeys, releases, servers, kubernetes kubernetes_java frameworks, benchmarks prometheus]
     # .ci/run installs packages of Debian, and the tests of the controller create namespaces.
     container: {image: "golang:1.26-bookworm", options: --privileged --init}
     steps:

@@ -3,8 +3,9 @@ on:
   schedule: [{cron: "41 1 * * *"}]
   workflow_dispatch:
 permissions: {contents: read}
+env: {BLUEGREEN_REQUIRE_REPLAY: "1"}
 jobs:
-  stories:
+  random-stories:
     runs-on: ubuntu-24.04
     timeout-minutes: 180
     steps:
@@ -17,6 +18,16 @@ jobs:
       - if: failure()
         uses: actions/upload-artifact@v4.6.2
         with: {name: journals, path: bin/journals}
+  # The stories of make stories, with other seeds. A broken promise fails at once, and a missed expectation as a rate.
+  other-seeds:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 180
+    steps:
+      - uses: actions/checkout@v5.0.0
+        with: {persist-credentials: false}
+      - uses: actions/setup-go@v6.0.0
+        with: {go-version: "1.26", check-latest: true}
+      - run: make stories SEED="$((GITHUB_RUN_NUMBER * 100000))" SEEDS=40
   # The rates and times of docs/verdict.md, with the bounds of each aim.
   aims:
     runs-on: ubuntu-24.04
@@ -26,8 +37,7 @@ jobs:
         with: {persist-credentials: false}
       - uses: actions/setup-go@v6.0.0
         with: {go-version: "1.26", check-latest: true}
-      - run: mkdir -p bin/journals
-      - run: go test ./cmd/bluegreen/internal/stories -v -count=1 -timeout 170m -run TestAims -aims 100 -journals "$PWD/bin/journals"
+      - run: make stories RUN=TestAims ARGS='-test.v -aims 100'
       - if: failure()
         uses: actions/upload-artifact@v4.6.2
         with: {name: aim-journals, path: bin/journals}
@@ -41,19 +51,13 @@ jobs:
       matrix:
         include:
           # The real command and SDK. At most 2 % of the releases may need a person.
-          - package: ./cmd/bluegreen/internal/stories
-            tests: TestFiguresOfTheManual/^good_code
+          - command: make stories RUN=TestFiguresOfTheManual/^good_code ARGS='-test.v -runs 300'
           # The verdict and the response, under many conditions. At most 5 % may ask.
-          - package: ./control/gate
-            tests: TestAbortRatesOfSimulatedReleases/rows/^is_as_good
-          - package: ./control/gate
-            tests: TestVerdictsUnderProductionConditions|TestColdCacheIsNotSlowCode
+          - command: go test ./control/gate -v -timeout 290m -run TestAbortRatesOfSimulatedReleases/rows/^is_as_good -runs 300
+          - command: go test ./control/gate -v -timeout 290m -run 'TestVerdictsUnderProductionConditions|TestColdCacheIsNotSlowCode' -runs 300
     steps:
       - uses: actions/checkout@v5.0.0
         with: {persist-credentials: false}
       - uses: actions/setup-go@v6.0.0
         with: {go-version: "1.26", check-latest: true}
-      - run: go test "$PACKAGE" -v -count=1 -timeout 290m -run "$TESTS" -runs 300
-        env:
-          PACKAGE: ${{ matrix.package }}
-          TESTS: ${{ matrix.tests }}
+      - run: ${{ matrix.command }}

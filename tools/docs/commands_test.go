@@ -115,7 +115,8 @@ func checkMakeTargets(args []string) string {
 	if err != nil {
 		return err.Error()
 	}
-	for _, target := range args {
+	unquoted := regexp.MustCompile(`'[^']*'`).ReplaceAllString(strings.Join(args, " "), "") // a value may have spaces
+	for target := range strings.FieldsSeq(unquoted) {
 		if assignmentPattern.MatchString(target) {
 			continue
 		}
@@ -254,6 +255,7 @@ func TestCheckCommandRejectsUnknownCommands(t *testing.T) {
 		line string
 		ok   bool
 	}{
+		{"make stories ARGS='-test.v -aims 1'", true}, {"make ARGS='-a -b' nonsense", false},
 		{"make test", true}, {"make nonsense", false}, {"go test ./...", true}, {"go run ./examples/shop -fast", true},
 		{"go run ./examples/shop -nonsense", false}, {"go run ./nowhere", false}, {"nonsense", false}, {".ci/run", true},
 		{".ci/nothing", false}, {"README.md/x", false}, {"bluegreen get", false},

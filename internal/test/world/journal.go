@@ -3,6 +3,7 @@ package world
 import (
 	"bytes"
 	"fmt"
+	"os"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -14,8 +15,16 @@ type journal struct {
 	text strings.Builder
 }
 
+// realProcess is the name of each guard, which takes it from the real machine.
+var realProcess = func() string {
+	host, _ := os.Hostname()
+	return fmt.Sprint(host, ":", os.Getpid())
+}()
+
+// logf adds a line to the journal. It replaces the names that differ between two runs.
 func (w *world) logf(format string, args ...any) {
-	line := fmt.Sprintf(format, args...)
+	line := strings.ReplaceAll(fmt.Sprintf(format, args...), w.dir, "/world")
+	line = strings.ReplaceAll(line, realProcess, "guard:1")
 	withLock(&w.journal.mu, func() { fmt.Fprintf(&w.journal.text, "%8.3f %s\n", w.elapsed().Seconds(), line) })
 }
 

@@ -17,11 +17,11 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/run"
 	"github.com/bluegreen-go/bluegreen/internal/test/memnet"
+	"github.com/bluegreen-go/bluegreen/internal/test/replay"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -123,8 +123,8 @@ const (
 	coolDownTime = 45 * time.Second // after the last request
 )
 
-// Run runs a story. The seed decides the delays and faults of the models, but not the random choices of
-// the product and of Go's scheduler. Calls must not overlap.
+// Run runs a story. The seed decides the delays and faults of the models. If [replay.IsOn], it also decides the
+// random choices of the product and of Go's scheduler, and thus the whole journal. Calls must not overlap.
 func Run(t *testing.T, command Command, s Story, seed uint64) (result Result) {
 	t.Helper()
 	if err := s.validate(); err != nil {
@@ -141,7 +141,7 @@ func Run(t *testing.T, command Command, s Story, seed uint64) (result Result) {
 	w := &world{Story: s, runCommand: command, dir: dir, random: random{source: rand.New(rand.NewPCG(seed, 2))}}
 	install(w)
 	defer watchClock(fmt.Sprintf("seed %d: %v", seed, s))()
-	synctest.Test(t, func(*testing.T) { result = w.run() })
+	replay.Test(t, seed, func(*testing.T) { result = w.run() })
 	return result
 }
 

@@ -190,18 +190,14 @@ func (a aim) measure(t *testing.T) {
 	for seed := *seedFlag; seed < *seedFlag+*aimsFlag; seed++ {
 		tr := a.draw(t, seed)
 		tr.story.Unattended = tr.story.Until == ""
-		r := world.RunAndJudgeWitness(t, runCommand, tr.story, seed)
+		r := tellInSeries(t, world.RunAndJudgeWitness, tr.story, seed)
 		fmt.Printf("seed %d: %v\n  %s; %v, %d bad requests: %.200s\n", seed, tr.story, r.Record.State.Status, a.timeOf(r).Round(time.Second), r.Harmed, r.Record.State.Why)
-		for promise, example := range r.Broken {
-			t.Errorf("seed %d: %s %s", seed, promise, example)
-		}
 		if r.Price != nil {
 			fmt.Printf("  bad requests in ten minutes: %d with the witness, %d without\n", r.Price.WithWitness, r.Price.Without)
 		}
 		for kind := range r.Misjudged {
 			fmt.Printf("  misjudged: %s\n", kind)
 		}
-		saveJournal(t, fmt.Sprint(strings.ReplaceAll(a.name, " ", "-"), "-", seed), r)
 		if rows[tr.row] == nil {
 			rows[tr.row] = &figures{}
 			names = append(names, tr.row)

@@ -19,7 +19,7 @@ import (
 
 var (
 	runsFlag   = flag.Int("runs", soak.Pick(0, 100), "releases for each row of the table in docs/verdict.md")
-	updateFlag = flag.Bool("update", false, "write that table and the golden files")
+	updateFlag = flag.Bool("update", false, "write that table, the golden files and the seeds of the known faults")
 )
 
 // figureRow is a row of the table in docs/verdict.md. All rows use the plan of the README.
@@ -142,8 +142,8 @@ func (row figureRow) check(t *testing.T, f *figures) {
 // measure returns the cells of the row.
 func (row figureRow) measure(t *testing.T) string {
 	var f figures
-	for seed := range uint64(*runsFlag) {
-		r := tell(t, row.parse(t), seed)
+	for seed := *seedFlag; seed < *seedFlag+uint64(*runsFlag); seed++ {
+		r := tellInSeries(t, world.Run, row.parse(t), seed)
 		f.add(r, timeUntilEnd(r))
 		t.Logf("seed %d: %s after %.0f s and %d bad requests: %s", seed, r.Record.State.Status, timeUntilEnd(r).Seconds(), r.Harmed, r.Record.State.Why)
 	}

@@ -1,47 +1,52 @@
 package stories
 
 import (
+	"encoding/json"
+	"fmt"
+	"os"
 	"testing"
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/run"
+	"github.com/bluegreen-go/bluegreen/internal/test/replay"
 	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 	"github.com/bluegreen-go/bluegreen/internal/test/world"
 )
 
-// knownFaults has the stories in which the product still breaks a promise. When a fault is mended, its story moves
-// to [namedStories].
-var knownFaults = []struct {
+type knownFault struct {
 	name, story string
 	promise     string                  // the only one that may break
 	missesAim   func(world.Result) bool // replaces promise for an aim that the judge does not know
-	seed        uint64                  // with which the story has shown the fault
 	shows       func(*testing.T) bool   // replaces story for a fault of the stories themselves
 	fault       string
 	isSlow      bool // only make soak has the time to show it
-}{
+}
+
+// knownFaults has the stories in which the product still breaks a promise. When a fault is mended, its story moves
+// to [namedStories].
+var knownFaults = []knownFault{
 	{
-		name: "slow release", story: "services=1 rate=40 errors=0.1 ramp=production unattended=true", seed: 2,
+		name: "slow release", story: "services=1 rate=40 errors=0.1 ramp=production unattended=true",
 		missesAim: func(r world.Result) bool { return timeUntilEnd(r) > 8*time.Minute },
 		fault:     "almost half of the releases of good code take longer than the aim of 8 minutes",
 	},
 	{
-		name: "slow witness", story: "services=1 processes=1 rate=50 unattended=true old:slow@start database:15/3m@deploy-green", seed: 2,
+		name: "slow witness", story: "services=1 processes=1 rate=50 unattended=true old:slow@start database:15/3m@deploy-green",
 		promise: "a move of the runner did harm",
 		fault:   "slow old code keeps the first share of a witness for over 30 s",
 	},
 	{
-		name: "half of 70 percent", story: "services=1 processes=1 rate=10 capacity=7 errors=0.1 ramp=production unattended=true", seed: 2,
+		name: "half of 70 percent", story: "services=1 processes=1 rate=10 capacity=7 errors=0.1 ramp=production unattended=true",
 		promise: "a half that is too small kept its load",
 		fault:   "with few requests, the load test can miss a half that carries 70 % of them",
 	},
 	{
-		name: "small half that already fails", story: "processes=1 rate=10 capacity=7 errors=14 unattended=true", seed: 1,
+		name: "small half that already fails", story: "processes=1 rate=10 capacity=7 errors=14 unattended=true",
 		promise: "a half that is too small kept its load",
 		fault:   "a service that fails 30 % in the baseline may fail about 40 % in the load test",
 	},
 	{
-		name: "scale-in in a second outage", story: scaleInDuringOutage, seed: 2,
+		name: "scale-in in a second outage", story: scaleInDuringOutage,
 		missesAim: func(r world.Result) bool { return r.Record.State.Status != run.Completed },
 		fault:     "attempts to connect to a stopped host count as harm although no request fails, so the operator rolls back",
 	},
@@ -51,14 +56,21 @@ var knownFaults = []struct {
 	},
 }
 
-// maxKnownFaultRuns is how often a story must keep its promise before its fault counts as mended. A seed does not fix the
-// order of goroutines, so it cannot make a fault certain. Chance hides one that shows in a tenth of the runs
-// about once in 40,000 tests.
+// seedsFile has the seed that shows each known fault, by its name. A change of behaviour gives each seed another course.
+const seedsFile = "testdata/known_faults.json"
+
+// maxKnownFaultRuns is the number of seeds with which a story must keep its promise before its fault counts as mended.
+// Chance hides a fault that shows with a tenth of the seeds about once in 40,000 searches.
 const maxKnownFaultRuns = 100
 
 // TestKnownFaults never passes a story. It skips the story while the fault is as described, and fails otherwise.
+// A seed that no longer shows its fault is no failure: the test searches for another one, which -update stores.
 func TestKnownFaults(t *testing.T) {
+	stored, seeds := readSeeds(t), map[string]uint64{}
 	for _, tt := range knownFaults {
+		if tt.shows == nil {
+			seeds[tt.name] = max(1, stored[tt.name])
+		}
 		t.Run(tt.name, func(t *testing.T) {
 			if soak.Pick(tt.isSlow, false) {
 				t.Skipf("known fault, which make soak shows: %s", tt.fault)
@@ -69,18 +81,54 @@ func TestKnownFaults(t *testing.T) {
 				}
 				t.Skipf("known fault: %s", tt.fault)
 			}
-			for seed := tt.seed; seed < tt.seed+maxKnownFaultRuns; seed++ {
-				r := world.Run(t, runCommand, parse(t, tt.story), seed)
-				for promise, example := range r.Broken {
-					if promise != tt.promise {
-						t.Errorf("%s %s\n\tmake world SEED=%d N=1 STORY='%s'", promise, example, seed, tt.story)
-					}
-				}
-				if r.Broken[tt.promise] != "" || tt.missesAim != nil && tt.missesAim(r) {
-					t.Skipf("known fault, seen with seed %d: %s", seed, tt.fault)
-				}
+			seed := tt.findSeed(t, seeds[tt.name])
+			if seeds[tt.name] = seed; seed != stored[tt.name] && replay.IsOn && !*updateFlag {
+				fmt.Printf("the known fault %q needs a new seed; store it with: make stories RUN=TestKnownFaults ARGS=-update\n", tt.name)
 			}
-			t.Errorf("got no sign of the fault %q in %d runs; if it is mended, move the story to namedStories", tt.fault, maxKnownFaultRuns)
+			t.Skipf("known fault: %s\n\t%s", tt.fault, worldCommand(parse(t, tt.story), seed))
 		})
+	}
+	if *updateFlag {
+		writeSeeds(t, seeds)
+	}
+}
+
+// findSeed returns the first seed, from the given one on, that shows the fault.
+func (k knownFault) findSeed(t *testing.T, first uint64) uint64 {
+	s := parse(t, k.story)
+	for seed := first; seed < first+maxKnownFaultRuns; seed++ {
+		noteRunningStory(t, worldCommand(s, seed))
+		r := world.Run(t, runCommand, s, seed)
+		for promise, example := range r.Broken {
+			if promise != k.promise {
+				t.Errorf("%s%s %s\n\t%s", brokenPromise, promise, example, worldCommand(s, seed))
+			}
+		}
+		if r.Broken[k.promise] != "" || k.missesAim != nil && k.missesAim(r) {
+			return seed
+		}
+	}
+	t.Fatalf("got no sign of the fault %q in %d runs; if it is mended, move the story to namedStories", k.fault, maxKnownFaultRuns)
+	return 0
+}
+
+func readSeeds(t *testing.T) (seeds map[string]uint64) {
+	text, err := os.ReadFile(seedsFile)
+	if err == nil {
+		err = json.Unmarshal(text, &seeds)
+	}
+	if err != nil {
+		t.Fatalf("%s: %v", seedsFile, err)
+	}
+	return seeds
+}
+
+func writeSeeds(t *testing.T, seeds map[string]uint64) {
+	text, err := json.MarshalIndent(seeds, "", "  ")
+	if err == nil {
+		err = os.WriteFile(seedsFile, append(text, '\n'), 0o600)
+	}
+	if err != nil {
+		t.Fatalf("%s: %v", seedsFile, err)
 	}
 }

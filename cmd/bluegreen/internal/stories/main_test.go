@@ -3,9 +3,9 @@ package stories
 import (
 	"context"
 	"flag"
+	"fmt"
 	"io"
 	"os"
-	"path/filepath"
 	"runtime"
 	"runtime/debug"
 	"strings"
@@ -16,6 +16,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/test/world"
 )
 
+var seedFlag = flag.Uint64("seed", 1, "first seed")
+
 func TestMain(m *testing.M) {
 	debug.SetGCPercent(800) // a story has little live data
 	runtime.GOMAXPROCS(1)   // on the virtual clock, a second thread mostly looks for work
@@ -24,10 +26,21 @@ func TestMain(m *testing.M) {
 			_ = os.Unsetenv(name) // it may name a real server
 		}
 	}
+	_ = os.Setenv("BLUE_GREEN_AUTHOR", "ci@host") // the journals must not depend on the machine
+	flag.Parse()
+	selection := flag.Lookup("test.run").Value
+	if selection.String() == "" {
+		_ = selection.Set("^TestQuickStories$") // the others need the replay of make stories
+	}
+	if *seedsFlag > 0 {
+		if err := judgeRates(context.Background(), selection.String()); err != nil {
+			fmt.Println(err)
+			os.Exit(1)
+		}
+		return
+	}
 	leakcheck.Main(m)
 }
-
-var journalsFlag = flag.String("journals", "", "folder for the journals of -story, and of stories with a finding")
 
 func runCommand(ctx context.Context, out io.Writer, args []string) int {
 	return cli.Run(ctx, cli.Environment{Out: out, Err: out}, args)
@@ -42,28 +55,32 @@ func parse(t *testing.T, text string) world.Story {
 	return s
 }
 
-// tell runs a story, and fails the test for each broken promise. A test that fails prints the journal.
+// tell runs a story, and fails the test for each broken promise. The flag -seed shifts the seed.
 func tell(t *testing.T, s world.Story, seed uint64) world.Result {
 	t.Helper()
-	r := world.Run(t, runCommand, s, seed)
-	for promise, example := range r.Broken {
-		t.Errorf("%s %s\n\tmake world SEED=%d N=1 STORY='%v'", promise, example, seed, s)
-	}
-	t.Cleanup(func() {
-		if t.Failed() && !saveJournal(t, filepath.Base(t.Name()), r) {
-			t.Log("\n" + r.Journal)
-		}
-	})
-	return r
+	return tellWith(t, world.Run, s, seed+*seedFlag-1, replayCommand(t))
 }
 
-// saveJournal writes a journal, and reports whether there is a folder for it.
-func saveJournal(t *testing.T, name string, r world.Result) bool {
-	if *journalsFlag == "" {
-		return false
+// tellInSeries is like [tell] for one of the seeds that a flag such as -aims selects.
+func tellInSeries(t *testing.T, run runner, s world.Story, seed uint64) world.Result {
+	t.Helper()
+	return tellWith(t, run, s, seed, replayCommandForSeed(t, seed))
+}
+
+// runner is [world.Run] or [world.RunAndJudgeWitness].
+type runner func(*testing.T, world.Command, world.Story, uint64) world.Result
+
+// brokenPromise marks a failure that no rate excuses.
+const brokenPromise = "broken promise: "
+
+// tellWith runs a story that the command replays, and keeps its journal.
+func tellWith(t *testing.T, run runner, s world.Story, seed uint64, command string) world.Result {
+	t.Helper()
+	noteRunningStory(t, command)
+	r := run(t, runCommand, s, seed)
+	keepJournal(t, r, seed)
+	for promise, example := range r.Broken {
+		t.Errorf("%s%s %s\n\t%s", brokenPromise, promise, example, command)
 	}
-	if err := os.WriteFile(filepath.Join(*journalsFlag, name+".log"), []byte(r.Journal), 0o600); err != nil {
-		t.Error(err)
-	}
-	return true
+	return r
 }

@@ -32,9 +32,9 @@ func TestRunnerDoesNotAddToTheHarm(t *testing.T) {
 }
 
 func TestWitnessSavesMoreThanItCosts(t *testing.T) {
-	r := world.RunAndJudgeWitness(t, runCommand, parse(t, smallFleet+"unattended=true deploy=slow bad:order-fails@share-green"), 1)
-	if len(r.Broken) > 0 || r.Price == nil || 2*r.Price.WithWitness > r.Price.Without {
-		t.Errorf("got the findings %v and the bad requests %+v, want none, and less than half with a witness", r.Broken, r.Price)
+	r := tellWith(t, world.RunAndJudgeWitness, parse(t, smallFleet+"unattended=true deploy=slow bad:order-fails@share-green"), *seedFlag, replayCommand(t))
+	if r.Price == nil || 2*r.Price.WithWitness > r.Price.Without {
+		t.Errorf("got the bad requests %+v, want less than half with a witness", r.Price)
 	}
 }
 

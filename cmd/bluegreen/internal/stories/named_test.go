@@ -11,14 +11,16 @@ import (
 // mayFailAStep allows a step to fail if a fault meets it at a bad time. The operator then retries it.
 const mayFailAStep = world.ByNobody | world.ByFailedStep
 
-// namedStories has the main ways through a release, and each story that has once broken a promise.
-// The expectations must hold in every run, so repeat a new story with -count.
-var namedStories = []struct {
+type namedStory struct {
 	name, story string
 	want        run.Status
 	stoppedBy   world.Stopper // the allowed causes of the first stop
 	maxHarm     int           // requests that fail, and requests that meet bad code
-}{
+}
+
+// namedStories has the main ways through a release, and each story that has once broken a promise.
+// The expectations must hold with any seed, so try a new story with SEEDS=20.
+var namedStories = []namedStory{
 	{"good code", "services=3 work=config,jobs,messages", run.Completed, world.ByNobody, 0},
 	{"good code with gRPC behind an entry", "services=3 rate=4 protocol=grpc entry=inside", run.Completed, world.ByNobody, 0},
 	{"gRPC handlers hang", "processes=1 protocol=grpc bad:stock-hangs@start", run.GivenUp, world.ByVerdict, 200},
@@ -29,6 +31,7 @@ var namedStories = []struct {
 	{"rollback into a deployment that has returned early", "deploy=early rollback@deploy-green+1s", run.GivenUp, world.ByOperator, 0},
 	{"scale-in while no step reads reports", "deploy=slow scale-in:stock-green@deploy-blue+5s", run.Completed, world.ByNobody, 0},
 	{"scale-in during a deployment", "deploy=slow scale-in:stock-blue@deploy-blue+1s", run.Completed, world.ByNobody, 0},
+	{"deployment while Nacos is down", "processes=1 outage/40s@deploy-blue", run.Completed, mayFailAStep, 0},
 	{"restart while Nacos is down", "outage/2m@out-blue kill:order-green/1s@out-blue+5s", run.Completed, mayFailAStep, 50},
 	{"deployments while Nacos throttles registrations", "throttle:register/40s@out-blue throttle:register/40s@out-green", run.Completed, world.ByNobody, 0},
 	{"deployment while Nacos throttles all requests", "work=jobs throttle:all/40s@deploy-blue", run.Completed, world.ByNobody, 0},
@@ -73,27 +76,29 @@ var namedStories = []struct {
 
 func TestNamedStories(t *testing.T) {
 	for _, tt := range namedStories {
-		t.Run(tt.name, func(t *testing.T) {
-			s := parse(t, "ramp=quick "+tt.story)
-			r := tell(t, s, 1)
-			if got := r.Record.State.Status; got != tt.want {
-				t.Errorf("got a release that is %s, want %s", got, tt.want)
-			}
-			if r.StoppedBy&tt.stoppedBy == 0 {
-				t.Errorf("got a stop by %v, want %v", r.StoppedBy, tt.stoppedBy)
-			}
-			if harm := max(r.Failed, r.Harmed); harm > tt.maxHarm {
-				t.Errorf("got %d harmed requests, want at most %d", harm, tt.maxHarm)
-			}
-			if len(r.Work) == 0 || r.Timelines == 0 {
-				t.Errorf("got the work %v and %d checked timelines, want some of both", r.Work, r.Timelines)
-			}
-			for _, e := range s.Events {
-				if _, hasCome := r.Moments[e.At]; !hasCome {
-					t.Errorf("the event %v has not happened", e)
-				}
-			}
-		})
+		t.Run(tt.name, tt.check)
+	}
+}
+
+func (tt namedStory) check(t *testing.T) {
+	s := parse(t, "ramp=quick "+tt.story)
+	r := tell(t, s, 1)
+	if got := r.Record.State.Status; got != tt.want {
+		t.Errorf("got a release that is %s, want %s", got, tt.want)
+	}
+	if r.StoppedBy&tt.stoppedBy == 0 {
+		t.Errorf("got a stop by %v, want %v", r.StoppedBy, tt.stoppedBy)
+	}
+	if harm := max(r.Failed, r.Harmed); harm > tt.maxHarm {
+		t.Errorf("got %d harmed requests, want at most %d", harm, tt.maxHarm)
+	}
+	if len(r.Work) == 0 || r.Timelines == 0 {
+		t.Errorf("got the work %v and %d checked timelines, want some of both", r.Work, r.Timelines)
+	}
+	for _, e := range s.Events {
+		if _, hasCome := r.Moments[e.At]; !hasCome {
+			t.Errorf("the event %v has not happened", e)
+		}
 	}
 }
 

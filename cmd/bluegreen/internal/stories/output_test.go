@@ -7,8 +7,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-
-	"github.com/bluegreen-go/bluegreen/control/store"
 )
 
 var (
@@ -52,8 +50,7 @@ func terminalOf(journal string) string {
 	for _, t := range all {
 		text.WriteString(t.text)
 	}
-	author := regexp.QuoteMeta(store.DefaultAuthor())
-	return regexp.MustCompile(author).ReplaceAllString(regexp.MustCompile(author+"  +").ReplaceAllString(text.String(), "ci@host  "), "ci@host")
+	return text.String()
 }
 
 // withoutChance removes what differs between the runs of one story.

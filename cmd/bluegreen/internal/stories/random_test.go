@@ -1,6 +1,7 @@
 package stories
 
 import (
+	"cmp"
 	"flag"
 	"fmt"
 	"maps"
@@ -13,14 +14,10 @@ import (
 )
 
 var (
-	seedFlag   = flag.Uint64("seed", 1, "first seed")
 	countFlag  = flag.Uint64("n", soak.Pick[uint64](0, 1000), "number of stories")
 	storyFlag  = flag.String("story", "", "run this story with each seed, instead of random ones")
 	shrinkFlag = flag.Bool("shrink", true, "shrink the first story that breaks each promise")
 )
-
-// attempts is how often a story runs before it counts as harmless. The same seed does not always break a promise.
-const attempts = 3
 
 // TestRandomStories is the program behind make world.
 func TestRandomStories(t *testing.T) { tellRandomStories(t, world.Draw, *countFlag) }
@@ -40,13 +37,14 @@ func tellRandomStories(t *testing.T, draw func(seed uint64) world.Story, count u
 		if *storyFlag != "" {
 			s = parse(t, *storyFlag)
 		}
-		fmt.Printf("seed %d: %v\n", seed, s) // first, because a panic of the product ends the program
+		fmt.Printf("seed %d: %v\n", seed, s)
+		noteRunningStory(t, worldCommand(s, seed))
 		r := world.RunAndJudgeWitness(t, runCommand, s, seed)
 		durations = append(durations, time.Since(began))
 		fmt.Printf("  %s, stopped by %v; %d requests, %d failed, %d harmed\n", r.Record.State.StatusText(), r.StoppedBy, r.Requests, r.Failed, r.Harmed)
 		counts.Add(r)
 		if len(r.Broken)+len(r.Notes)+len(r.Misjudged) > 0 || *storyFlag != "" {
-			saveJournal(t, fmt.Sprint(seed), r)
+			saveFile(t, fmt.Sprint(seed, ".log"), r.Journal)
 		}
 		for kind, example := range r.Notes {
 			fmt.Printf("  %s %.300q\n", kind, example)
@@ -56,8 +54,9 @@ func tellRandomStories(t *testing.T, draw func(seed uint64) world.Story, count u
 		}
 		for promise, example := range r.Broken {
 			fmt.Printf("  BROKEN in seed %d: %s %.300q\n", seed, promise, example)
+			fmt.Printf("  replay it: %s\n", worldCommand(s, seed))
 			if broken[promise]++; broken[promise] == 1 && *shrinkFlag {
-				fmt.Printf("  repeat it: make world SEED=%d N=%d STORY='%v'\n", seed, attempts, shrink(t, s, seed, promise))
+				fmt.Printf("  with fewer events: %s\n", worldCommand(shrink(t, s, seed, promise)))
 			}
 		}
 	}
@@ -74,17 +73,29 @@ func tellRandomStories(t *testing.T, draw func(seed uint64) world.Story, count u
 		fmt.Printf("known fault (%s): %s\n", known.name, known.fault)
 	}
 	if err := counts.Check(); err != nil {
-		t.Error(err)
+		t.Errorf("%v\n\tmake world SEED=%d N=%d", err, *seedFlag, *countFlag)
 	}
 }
 
-func shrink(t *testing.T, s world.Story, seed uint64, promise string) world.Story {
-	return world.Shrink(s, func(smaller world.Story) bool {
-		for i := range uint64(attempts) {
-			if world.RunAndJudgeWitness(t, runCommand, smaller, seed+i).Broken[promise] != "" {
+func worldCommand(s world.Story, seed uint64) string {
+	return fmt.Sprintf("make world SEED=%d N=1 STORY='%s'", seed, cmp.Or(s.String(), "unattended=false")) // '' would draw a story
+}
+
+// shrinkAttempts is the number of seeds that each smaller story gets. Without an event, a story takes another course, in
+// which chance may hide the fault.
+const shrinkAttempts = 3
+
+// shrink returns a story with fewer events, and a seed with which it breaks the promise.
+func shrink(t *testing.T, s world.Story, first uint64, promise string) (world.Story, uint64) {
+	found := first
+	smallest := world.Shrink(s, func(smaller world.Story) bool {
+		for seed := first; seed < first+shrinkAttempts; seed++ {
+			if world.RunAndJudgeWitness(t, runCommand, smaller, seed).Broken[promise] != "" {
+				found = seed
 				return true
 			}
 		}
 		return false
 	})
+	return smallest, found
 }

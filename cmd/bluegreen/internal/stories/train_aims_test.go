@@ -55,13 +55,9 @@ func momentsAround(fault string) []string {
 
 // runTrain runs a train, and prints its result in one line.
 func runTrain(t *testing.T, row string, s world.Story, seed uint64) world.Result {
-	r := world.Run(t, runCommand, s, seed)
+	r := tellInSeries(t, world.Run, s, seed)
 	fmt.Printf("%s, seed %d: %s after %v, %d deployments, %d bad requests, %v on bad code: %.200s [%v]\n", row, seed, r.Record.State.Status,
 		timeUntilEnd(r).Round(time.Second), len(r.Deployments), r.Harmed, timeToLeave(r), r.Record.State.Why, s)
-	for promise, example := range r.Broken {
-		t.Errorf("%s, seed %d: %s %s", row, seed, promise, example)
-	}
-	saveJournal(t, fmt.Sprint("train-", row, "-", seed), r)
 	return r
 }
 
