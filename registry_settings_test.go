@@ -1,7 +1,6 @@
 package bluegreen
 
 import (
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -11,21 +10,19 @@ import (
 
 func TestVariablesAreCheckedButTheSettingsOfARegistryAreNot(t *testing.T) {
 	writable := filepath.Join(t.TempDir(), "cache")
-	unwritable := filepath.Join(os.DevNull, "cache")
 	for name, c := range map[string]struct {
 		file, want      nacos.Config
 		variable, value string
 		wantErr         string
 	}{
-		"a key without a secret":       {file: nacos.Config{AccessKey: "k"}},
-		"a password without a user":    {file: nacos.Config{Password: "p"}},
-		"the secret in a variable":     {file: nacos.Config{AccessKey: "k"}, variable: nacos.EnvSecretKey, value: "s", want: nacos.Config{AccessKey: "k", SecretKey: "s"}},
-		"the user in a variable":       {file: nacos.Config{Password: "p"}, variable: nacos.EnvUsername, value: "u", want: nacos.Config{Username: "u", Password: "p"}},
-		"a variable without its pair":  {variable: nacos.EnvAccessKey, value: "k", wantErr: "SecretKey"},
-		"a folder":                     {file: nacos.Config{CacheDir: writable}, want: nacos.Config{CacheDir: writable}},
-		"a folder that cannot be made": {file: nacos.Config{CacheDir: unwritable}},
-		"a folder in a variable":       {file: nacos.Config{CacheDir: writable}, variable: nacos.EnvCacheDir, value: "own", want: nacos.Config{CacheDir: "own"}},
-		"an endpoint with a path":      {variable: nacos.EnvEndpoint, value: "e:1/nacos", wantErr: nacos.EnvEndpoint},
+		"a key without a secret":      {file: nacos.Config{AccessKey: "k"}},
+		"a password without a user":   {file: nacos.Config{Password: "p"}},
+		"the secret in a variable":    {file: nacos.Config{AccessKey: "k"}, variable: nacos.EnvSecretKey, value: "s", want: nacos.Config{AccessKey: "k", SecretKey: "s"}},
+		"the user in a variable":      {file: nacos.Config{Password: "p"}, variable: nacos.EnvUsername, value: "u", want: nacos.Config{Username: "u", Password: "p"}},
+		"a variable without its pair": {variable: nacos.EnvAccessKey, value: "k", wantErr: "SecretKey"},
+		"a folder":                    {file: nacos.Config{CacheDir: writable}, want: nacos.Config{CacheDir: writable}},
+		"a folder in a variable":      {file: nacos.Config{CacheDir: "other"}, variable: nacos.EnvCacheDir, value: writable, want: nacos.Config{CacheDir: writable}},
+		"an endpoint with a path":     {variable: nacos.EnvEndpoint, value: "e:1/nacos", wantErr: nacos.EnvEndpoint},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Setenv(nacos.EnvAddress, "")

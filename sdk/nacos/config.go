@@ -56,7 +56,7 @@ type Config struct {
 	Scheme string
 	// CacheDir is the parent directory for the files of nacos-sdk-go. [Open] creates a new
 	// directory there, and [Nacos.Close] removes it. Empty is the system's directory for
-	// temporary files.
+	// temporary files. Open requires a writable directory only if [EnvCacheDir] names it.
 	CacheDir string
 	// LogDir is a directory for the warnings of nacos-sdk-go. They have no content of documents,
 	// but may contain the login. If it is empty, the warnings go to Logger.

@@ -1,6 +1,7 @@
 package nacos
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -13,6 +14,7 @@ import (
 
 	"github.com/nacos-group/nacos-sdk-go/v2/common/constant"
 
+	"github.com/bluegreen-go/bluegreen/internal/input/value"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/attempt"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/configclient"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/nacosprobe"
@@ -78,7 +80,7 @@ func Open(cfg Config) (*Nacos, error) {
 	}
 	dir, err := makeCacheDir(cfg.CacheDir)
 	if err != nil {
-		return nil, fmt.Errorf("nacos: %w", err)
+		return nil, &ConfigError{Field: "CacheDir", Env: EnvCacheDir, Err: err}
 	}
 	servers, err := cfg.parseServers()
 	if err != nil {
@@ -99,20 +101,22 @@ func Open(cfg Config) (*Nacos, error) {
 	return n, nil
 }
 
-// makeCacheDir creates a directory for the files of nacos-sdk-go below parent. If parent is "" and the system has no
-// writable directory for temporary files, it returns a path that does not exist: nacos-sdk-go works without its files.
+// makeCacheDir creates a directory for the files of nacos-sdk-go below parent. It fails only for a parent that the
+// variable names. For another one it returns just a path, because nacos-sdk-go creates the directory when it needs one,
+// and also works without its files.
 func makeCacheDir(parent string) (string, error) {
 	const prefix = "bluegreen-nacos-"
-	if parent != "" {
+	isRequired := parent != "" && parent == value.Getenv(EnvCacheDir)
+	if isRequired {
 		if err := os.MkdirAll(parent, 0o750); err != nil {
 			return "", err
 		}
-		return os.MkdirTemp(parent, prefix)
 	}
-	if dir, err := os.MkdirTemp("", prefix); err == nil {
-		return dir, nil
+	dir, err := os.MkdirTemp(parent, prefix)
+	if err != nil && !isRequired {
+		return filepath.Join(cmp.Or(parent, os.TempDir()), prefix+rand.Text()), nil
 	}
-	return filepath.Join(os.TempDir(), prefix+rand.Text()), nil
+	return dir, err
 }
 
 // withClient calls f with the config client, and again after temporary refusals. It waits no longer than ctx allows.
