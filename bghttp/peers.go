@@ -35,6 +35,7 @@ type peers struct {
 	hop.Config
 	client *sdk.Client
 	list   route.List[*peer]
+	lost   *outcome.LostColors
 }
 
 type peer struct {
@@ -63,7 +64,7 @@ func newPeers(client *sdk.Client, server *http.Server, l net.Listener, opts []tr
 	if p.Link, err = hop.NewLink(server); err != nil {
 		return nil, fmt.Errorf("bghttp: failed to prepare TLS between the colours: %w", err)
 	}
-	p.Peers = p.ofOtherColor
+	p.Peers, p.lost = p.ofOtherColor, &outcome.RecorderOf(client).LostColors
 	client.OnShutdown(sdk.StopClients, "connections to the other colour", func(context.Context) error { p.Link.Reset(); return nil })
 	if p.IsEntry {
 		p.Balanced, p.StreamGracePeriod = followBalancer(client).context, streamGracePeriod
@@ -112,7 +113,7 @@ func (p *peers) ofOtherColor() []hop.Peer {
 		return nil
 	}
 	picked := v.Pick(p.client.Rules(), sdk.Caller{Service: own.Service, Color: own.Color.Other()}, sdk.Request{}, sdk.Decision{})
-	if picked.Decision.Color != own.Color.Other() || len(picked.Instances) == 0 {
+	if picked.Decision.Color != own.Color.Other() || len(picked.Instances) == 0 || p.avoidsOtherColor() {
 		return nil
 	}
 	all := make([]hop.Peer, len(picked.Instances))
@@ -120,6 +121,17 @@ func (p *peers) ofOtherColor() []hop.Peer {
 		all[i] = in.Peer
 	}
 	return all
+}
+
+// avoidsOtherColor reports whether this process serves a request itself, because Nacos has lost the other colour and
+// the requests to it fail.
+func (p *peers) avoidsOtherColor() bool {
+	own := p.client.Identity()
+	if ch := p.client.Rules().ActiveChannel(own.Service); ch == nil || ch.WhenEmpty == sdk.Fail {
+		return false
+	}
+	isAdmitted, _ := p.lost.Admit(own.Service, outcome.Color(own.Color.Other()))
+	return !isAdmitted
 }
 
 // entryPart tells control that the process is an entry.

@@ -12,6 +12,7 @@ import (
 
 // An instance that Nacos no longer lists may still serve: Nacos has restarted, or only the provider has lost its
 // connection. A subscriber retains such an instance while there is evidence for that. [evidence.retains] is the rule.
+// An instance whose calls fail stays in the list for probes; outcome.LostColors decides which calls it gets.
 const (
 	maxRetention  = 10 * time.Second // how long an outage explains a missing instance after Nacos is back
 	probeInterval = time.Second      // between two reviews of the missing instances
@@ -21,7 +22,7 @@ const (
 type evidence struct {
 	answer       presence.State // of the process itself
 	isInRelease  bool           // the rules expect its colour of its service to serve
-	isLastResort bool           // the registry lists no instance of that colour, or listed none when the retention began
+	isLastResort bool           // the registry lists no instance of that colour; or it listed none at first, and the calls work
 	isRetained   bool           // the subscriber has it now
 	// isExplainedByOutage means that the caller has lost Nacos itself, and that the port has not refused a connection.
 	isExplainedByOutage bool
@@ -140,7 +141,8 @@ func (s *subscriber) applyRetention() (hasChanged bool) {
 		color := serviceColorOf(m.Instance)
 		e := evidence{
 			answer: m.watch.State(), isInRelease: m.watch != nil && color.isInRelease(s.naming.client.Rules()),
-			isLastResort: m.isConfirmed || !hasListedColor[color], isRetained: m.isRetained, isExplainedByOutage: s.isExplainedByOutage(m),
+			isLastResort: !hasListedColor[color] || m.isConfirmed && !s.naming.isFailing(color),
+			isRetained:   m.isRetained, isExplainedByOutage: s.isExplainedByOutage(m),
 		}
 		if e.isInRelease && e.isLastResort && e.answer == presence.Serving {
 			m.isConfirmed, reached = true, append(reached, color)

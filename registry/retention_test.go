@@ -18,6 +18,7 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/v2/vo"
 
 	"github.com/bluegreen-go/bluegreen/internal/network"
+	"github.com/bluegreen-go/bluegreen/internal/outcome"
 	"github.com/bluegreen-go/bluegreen/internal/presence"
 	"github.com/bluegreen-go/bluegreen/internal/test/memnet"
 	"github.com/bluegreen-go/bluegreen/internal/test/sdktest"
@@ -311,6 +312,49 @@ func TestCallerReportsTheColoursThatItStillReaches(t *testing.T) {
 		wantSection("[[order/green]]")
 		s.push(s.blue, s.green.instance)
 		wantSection("[]")
+	})
+}
+
+// failCallsToGreen lets ten calls a second fail for some seconds.
+func (s *retentionScene) failCallsToGreen(seconds int) {
+	for range seconds {
+		for range 10 {
+			s.caller.naming.lostColors().Count("order", outcome.Color(sdk.Green), true)
+		}
+		s.wait(time.Second)
+	}
+}
+
+func TestCallerReportsALostColourWhoseCallsFail(t *testing.T) {
+	for name, c := range map[string]struct {
+		isBlueEnabled bool
+		want          string
+	}{
+		"the other colour serves":      {true, "called [], avoided [[order/green]]"},
+		"the other colour is disabled": {false, "called [[order/green]], avoided []"},
+	} {
+		memnet.Test(t, func(t *testing.T) {
+			s := newRetentionScene(t)
+			s.blue.Enable = c.isBlueEnabled
+			s.lose()
+			s.failCallsToGreen(5)
+			report := s.caller.client.State()
+			called, _ := sdk.ReadSections[[]string](&report, presence.Section)
+			avoided, _ := sdk.ReadSections[[]string](&report, presence.FailingSection)
+			if got := fmt.Sprintf("called %v, avoided %v", called, avoided); got != c.want {
+				t.Errorf("%s: got %s, want %s", name, got, c.want)
+			}
+		})
+	}
+}
+
+func TestFailingInstanceStaysOnlyUntilItsColourHasAnother(t *testing.T) {
+	runRetentionCases(t, map[string]retentionCase{
+		"a new instance registers": {func(_ *testing.T, s *retentionScene) {
+			s.lose()
+			s.failCallsToGreen(5)
+			s.push(s.blue, s.sibling.instance)
+		}, "0s:[1 2] 5s:[1 3]"},
 	})
 }
 

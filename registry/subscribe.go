@@ -33,7 +33,7 @@ import (
 //     list, as long as it accepts connections.
 //
 // In a release, the last instances of a colour also stay for as long as their processes confirm that they
-// serve and have lost Nacos.
+// serve and have lost Nacos. Package route avoids them while their calls fail.
 func (n *Naming) Subscribe(param *vo.SubscribeParam) error {
 	if param == nil || param.SubscribeCallback == nil {
 		return n.INamingClient.Subscribe(param)
@@ -133,7 +133,7 @@ type subscriber struct {
 	failure         atomic.Pointer[error] // of the last attempt to subscribe; nil: the registry has confirmed it
 	hasProvider     atomic.Bool           // see [hasProviderFor]
 	isUnsubscribed  atomic.Bool
-	reachedColors   atomic.Pointer[[]string] // see [subscriber.setReachedColors]
+	reachedColors   atomic.Pointer[reachedColors]
 
 	mu                 sync.Mutex // locked while callback runs
 	callback           func([]model.Instance, error)

@@ -81,6 +81,7 @@ func (t *Trail) CountAttempt(ctx context.Context, d sdk.Decision, service string
 	if t == nil || d.Color == sdk.Neutral || t.isTester() {
 		return
 	}
+	t.counters.outcomes.LostColors.Count(service, outcome.Color(d.Color), result.Failed)
 	counts := t.counters.outcomes.Channel(d.Channel)
 	if counts == nil {
 		return

@@ -19,28 +19,43 @@ const (
 	faultMemory = 30 * time.Second
 )
 
-// faultDetector watches the whole requests of a process, or its calls to one service.
-type faultDetector struct {
+// failureScore follows the requests of one colour. Its owner resets it when the score is 0 or less.
+type failureScore struct {
 	score                     int64
 	firstFailure, lastFailure time.Time
-	oldEnded, oldFailed       int64 // in the same time as the failures
-	isPlain                   bool  // the new code fails while the old code works
+}
+
+// add adds the requests that have ended since the last call.
+func (s *failureScore) add(now time.Time, c Counts) {
+	if s.score == 0 {
+		s.firstFailure = now
+	}
+	if c.Failed > 0 {
+		s.lastFailure = now
+	}
+	s.score = min(brakeScore, s.score+c.Failed-2*(c.Ended-c.Failed))
+}
+
+// isAtLimit reports whether enough requests have failed, and for long enough.
+func (s *failureScore) isAtLimit() bool {
+	return s.score == brakeScore && s.lastFailure.Sub(s.firstFailure) >= minFaultDuration
+}
+
+// faultDetector watches the whole requests of a process, or its calls to one service.
+type faultDetector struct {
+	failureScore              // of the new code
+	oldEnded, oldFailed int64 // in the same time as the failures
+	isPlain             bool  // the new code fails while the old code works
 }
 
 // observe adds the requests of both colours that have ended since the last call.
 func (d *faultDetector) observe(now time.Time, newCode, oldCode Counts) {
-	if d.score == 0 {
-		d.firstFailure = now
-	}
-	if newCode.Failed > 0 {
-		d.lastFailure = now
-	}
-	d.score = min(brakeScore, d.score+newCode.Failed-2*(newCode.Ended-newCode.Failed))
+	d.add(now, newCode)
 	d.oldEnded, d.oldFailed = d.oldEnded+oldCode.Ended, d.oldFailed+oldCode.Failed
 	switch isOldKnown := d.oldEnded >= minOldRequests; {
 	case d.score <= 0, now.Sub(d.lastFailure) >= faultMemory, isOldKnown && 2*d.oldFailed >= d.oldEnded:
 		*d = faultDetector{}
-	case isOldKnown && d.score == brakeScore && d.lastFailure.Sub(d.firstFailure) >= minFaultDuration:
+	case isOldKnown && d.isAtLimit():
 		d.isPlain = d.isPlain || 5*d.oldFailed <= d.oldEnded
 		d.oldEnded, d.oldFailed = 0, 0
 	}

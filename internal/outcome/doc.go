@@ -16,4 +16,4 @@
 package outcome
 
 // Files: channel.go counts in intervals, totals.go by operation, and window.go selects what is reported. brake.go is
-// the brake. example.go selects the examples.
+// the brake, and lost.go applies its score to a colour that Nacos has lost. example.go selects the examples.

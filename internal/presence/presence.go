@@ -24,6 +24,10 @@ const MetadataKey = "bg.presence"
 // has lost them. Its value is a list of texts such as "stock/green".
 const Section = "unlisted"
 
+// FailingSection is like [Section], for the colours that the caller avoids because nearly all calls to them fail. A
+// colour is in only one of both, so a reader that knows only [Section] takes a failing colour for down.
+const FailingSection = "unlisted failing"
+
 // UnreachableSection is the name of the section of a report that maps services to a port which the caller cannot reach.
 const UnreachableSection = "presence unreachable"
 

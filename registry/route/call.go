@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/outcome"
 	"github.com/bluegreen-go/bluegreen/registry/route/view"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/tracing"
@@ -22,7 +23,8 @@ const maxRefreshWait = 200 * time.Millisecond
 // Starter starts the calls of one process. The zero Starter is ready to use. Its methods may be
 // called concurrently.
 type Starter struct {
-	slabPool sync.Pool // of *callSlab
+	slabPool   sync.Pool // of *callSlab
+	lostColors atomic.Pointer[cachedLostColors]
 
 	mu               sync.Mutex
 	awaitedRevisions map[string]int64 // by channel: the newest revision that a call has waited for
@@ -59,12 +61,14 @@ type Call struct {
 	tracer                     *tracing.Tracer
 	trail                      *tracing.Trail
 	rules                      *sdk.Rules // one snapshot for all attempts
-	ownsTrail                  bool       // the call has opened the trail: it is itself a request
-	endStandaloneInFlightCount func()     // ends the count of a call that began after its request had ended; nil otherwise
+	lostColors                 *outcome.LostColors
+	ownsTrail                  bool   // the call has opened the trail: it is itself a request
+	endStandaloneInFlightCount func() // ends the count of a call that began after its request had ended; nil otherwise
 	isEnded                    atomic.Bool
 	hasReply                   atomic.Bool // the callback has received the reply
 
 	isLaneEmpty atomic.Bool // the lane is known to have no instance
+	isProbe     atomic.Bool // the present attempt tests a colour that the process avoids
 
 	mu                   sync.Mutex
 	decision             sdk.Decision
@@ -78,7 +82,7 @@ type Call struct {
 // Start starts a call of the request that trail belongs to. The caller must end it with End.
 func (s *Starter) Start(ctx context.Context, tracer *tracing.Tracer, trail *tracing.Trail) *Call {
 	c := s.allocate()
-	c.ctx, c.tracer, c.trail = ctx, tracer, trail
+	c.ctx, c.tracer, c.trail, c.lostColors = ctx, tracer, trail, s.lostColorsOf(tracer)
 	activity := tracer.Client().Activity()
 	if c.ownsTrail = trail.Open(activity); !c.ownsTrail && trail.Ended() {
 		c.endStandaloneInFlightCount = countDecisions(activity, trail.Decisions())
@@ -94,6 +98,7 @@ func (c *Call) Attempted(hasFailed bool) { c.AttemptedWith(tracing.Result{Failed
 // AttemptedWith is like [Call.Attempted], with the status and the error for the log. err may be nil.
 func (c *Call) AttemptedWith(result tracing.Result, err error) {
 	d, service := c.Decided()
+	c.isProbe.CompareAndSwap(true, false) // a retry uses the other colour
 	c.trail.CountAttempt(c.ctx, d, service, result, err)
 	if c.ownsTrail && result.Failed {
 		c.trail.RecordError(err)
@@ -202,6 +207,9 @@ func Pick[T comparable](c *Call, v *view.View[T]) (p view.Picked[T]) {
 	if _, isCarried := sdk.Find(request.Carried, p.Decision.Channel); p.Decision.Reason != sdk.None && !isCarried && !c.pin(p.Decision) {
 		request.Carried = c.trail.Decisions()
 		p = v.Pick(c.rules, caller, request, keep)
+	}
+	if c.avoidsColor(&p.Decision, p.Service) {
+		divert(c, v, &p)
 	}
 	c.trail.RecordCall(cmp.Or(p.Service, v.OnlyService()))
 	if p.Ambiguous {

@@ -6,13 +6,14 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/outcome"
+	"github.com/bluegreen-go/bluegreen/internal/presence"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 // KindBypassed is the kind of blocker for the stable colour of a service, if its calls go to the colour with the new code.
 const KindBypassed BlockerKind = "bypassed"
 
-var msgBypassed = message.Declare("blocker.bypassed", "by its callers, which reach no instance of it: %s got %d of the last %d calls, although its share is %d %%")
+var msgBypassed = message.Declare("blocker.bypassed", "by its callers, which reach no working instance of it: %s got %d of the last %d calls, although its share is %d %%")
 
 const (
 	// recentSlots is the number of slots before the present one in which calls count.
@@ -48,7 +49,7 @@ func isFarAboveShare(got, all int64, share float64) bool {
 	return excess >= minExcessCalls && excess >= min(share, (1-share)/2)*float64(all)
 }
 
-// servicesMissedByCallers returns the services for which a caller reports that it lacks the colour.
+// servicesMissedByCallers returns the services for which a caller reports that it lacks or avoids the colour.
 func servicesMissedByCallers(ch *sdk.Channel, color sdk.Color, reports []sdk.Report) []string {
 	isMissed := map[string]bool{}
 	for i := range reports {
@@ -56,6 +57,9 @@ func servicesMissedByCallers(ch *sdk.Channel, color sdk.Color, reports []sdk.Rep
 		for _, reason := range c.Blind {
 			subject, _, _ := strings.Cut(reason, " ") // service/colour in all reasons about instances
 			isMissed[subject] = true
+		}
+		for _, key := range readColors(&reports[i], presence.FailingSection) {
+			isMissed[key] = true
 		}
 	}
 	return slices.DeleteFunc(slices.Clone(ch.Services), func(service string) bool {

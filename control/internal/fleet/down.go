@@ -5,7 +5,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// KindDown is the kind of blocker for a colour that is in, and has lost all processes of a service.
+// KindDown is the kind of blocker for a colour that is in, and has lost all processes of a service. Processes that
+// still run count as lost if Nacos does not list them and their calls fail.
 const KindDown BlockerKind = "down"
 
 // DownServiceBlockers returns the services that are down on the colour, but have a process of the other
@@ -17,7 +18,9 @@ func (r *Roster) DownServiceBlockers(ch *sdk.Channel, color sdk.Color, need func
 	}
 	running, isReached := r.runningProcesses(ch), r.reachedColors()
 	for _, service := range ch.Services {
-		doubts := Doubts{IsReached: isReached[ServiceColorKey(sdk.Identity{Service: service, Color: color})]}
+		id := sdk.Identity{Service: service, Color: color}
+		isCalled, isRetained := isReached[ServiceColorKey(id)]
+		doubts := Doubts{IsReached: isCalled}
 		isDown := StateOf(service, color, running[service], doubts).Presence == Down
 		isOtherUp := StateOf(service, color.Other(), running[service], Doubts{}).Presence == Running
 		wasUp := true
@@ -26,7 +29,11 @@ func (r *Roster) DownServiceBlockers(ch *sdk.Channel, color sdk.Color, need func
 		}
 		isNeeded := ch.HasOn(service, color) && !ch.IsWaived(service, color) && need(service, color) > 0
 		if isLost := wasUp && isDown; isLost && isOtherUp && isNeeded {
-			blockers = append(blockers, NewBlocker(sdk.Identity{Service: service, Color: color}, KindDown, msgColorDown.New(message.Color(color.Other()))))
+			text := msgColorDown
+			if isRetained {
+				text = msgLostAndFailing
+			}
+			blockers = append(blockers, NewBlocker(id, KindDown, text.New(message.Color(color.Other()))))
 		}
 	}
 	return blockers

@@ -1,6 +1,8 @@
 package fleet
 
 import (
+	"slices"
+
 	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/presence"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -9,17 +11,27 @@ import (
 // KindUnlisted is the kind of blocker for a colour of a service that has no report, although callers still reach it.
 const KindUnlisted BlockerKind = "unlisted"
 
-var msgUnlisted = message.Declare("blocker.unlisted", "in the registry: Nacos has lost these processes, and callers still reach them")
+var (
+	msgUnlisted       = message.Declare("blocker.unlisted", "in the registry: Nacos has lost these processes, and callers still reach them")
+	msgLostAndFailing = message.Declare("blocker.lost-and-failing", "has no process in Nacos, and nearly all calls to its processes fail; only colour %s serves this service")
+)
 
 // AddReachedColors adds the colours of services that a caller reaches although Nacos has lost them. The keys are those of
-// [ServiceColorKey].
+// [ServiceColorKey]. A colour that any caller avoids gets the value false: the other callers may make no calls to it.
 func AddReachedColors(isReached map[string]bool, caller *sdk.Report) {
-	sections, _ := sdk.ReadSections[[]string](caller, presence.Section) // a damaged section proves nothing
-	for _, keys := range sections {
-		for _, key := range keys {
+	for _, key := range readColors(caller, presence.Section) {
+		if _, isKnown := isReached[key]; !isKnown {
 			isReached[key] = true
 		}
 	}
+	for _, key := range readColors(caller, presence.FailingSection) {
+		isReached[key] = false
+	}
+}
+
+func readColors(caller *sdk.Report, section string) []string {
+	sections, _ := sdk.ReadSections[[]string](caller, section) // a damaged section proves nothing
+	return slices.Concat(sections...)
 }
 
 // reachedColors returns the result of [AddReachedColors] for all processes that report.

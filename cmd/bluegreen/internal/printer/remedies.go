@@ -28,7 +28,7 @@ var remedies = map[store.BlockerKind]string{
 	store.Cold:         "wait; if this does not end, a process restarts again and again",
 	store.Unlisted:     "restore the connection of these processes to Nacos, and do not restart them or their callers",
 	store.Bypassed:     "start these processes, enable them in the Nacos console, or restore their connection to Nacos",
-	store.Down:         `start the processes, or run "bluegreen rollback CHANNEL"`,
+	store.Down:         `start or repair the processes, or run "bluegreen rollback CHANNEL"`,
 }
 
 // maxExplainedBlockers is the number of blockers of one kind that a report names.

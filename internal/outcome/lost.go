@@ -1,0 +1,221 @@
+package outcome
+
+import (
+	"maps"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+)
+
+const (
+	// maxLossDelay is how long Nacos may still list a process after a fault. It needs three minutes if the fault also
+	// hits the server of that process. Failures that have begun earlier have another cause.
+	maxLossDelay = 4 * time.Minute
+	// callsPerProbe limits the part of the calls that are probes, for a caller with little traffic.
+	callsPerProbe = 20
+	// lostColorMemory is how long the score of a lost colour lasts without any call for that colour.
+	lostColorMemory = 5 * time.Minute
+	// minUpdateInterval limits the work of a caller with many lists, each of which asks for updates.
+	minUpdateInterval = 500 * time.Millisecond
+)
+
+// LostColor is a colour of a service that a caller retains although Nacos has lost it.
+type LostColor struct {
+	Service        string
+	Color          Color
+	HasAlternative bool // the caller has an enabled instance of the other colour
+}
+
+// LostColors decides whether a caller avoids a lost colour, because nearly all calls to it fail. It uses the score of
+// the brake. The zero value is ready to use, and its methods may be called concurrently.
+//
+// A service is named as in an [Attempt]: several services behind one list are separated by commas.
+type LostColors struct {
+	services atomic.Pointer[map[string]*calledService] // immutable; only services with a failed call
+
+	mu         sync.Mutex // held to add a service, and for the fields below and each colorHealth
+	lostByList map[any][]LostColor
+	updatedAt  time.Time
+}
+
+// calledService has the calls to each colour of one service.
+type calledService [colorCount]struct {
+	succeeded, failed, diverted atomic.Int64 // since the last update
+	isAvoided, hasProbe         atomic.Bool
+	health                      colorHealth
+}
+
+// colorHealth is what a caller knows about its calls to one colour of a service.
+type colorHealth struct {
+	failureScore
+	failingSince    time.Time // zero unless the score has reached its limit, and has stayed above 0
+	hasFailedInLoss bool      // the failures have begun with a loss of the colour, or after it
+	lastCall        time.Time // includes diverted calls
+
+	probeAt            time.Time
+	divertedSinceProbe int64
+}
+
+// observe adds the calls since the last update. diverted counts those that went to the other colour instead.
+func (h *colorHealth) observe(now time.Time, calls Counts, diverted int64, isLost bool) {
+	isOutdated := now.Sub(h.lastFailure) >= faultMemory
+	if isLost { // probes can be rare
+		isOutdated = now.Sub(h.lastCall) >= lostColorMemory
+	}
+	if isOutdated {
+		*h = colorHealth{}
+	}
+	if h.add(now, calls); h.score <= 0 {
+		*h = colorHealth{}
+		return
+	}
+	if calls.Ended+diverted > 0 {
+		h.lastCall = now
+	}
+	if h.failingSince.IsZero() && h.isAtLimit() {
+		h.failingSince, h.probeAt = now, now
+	}
+	h.hasFailedInLoss = h.hasFailedInLoss || isLost && h.isFailing() && now.Sub(h.failingSince) <= maxLossDelay
+	h.divertedSinceProbe += diverted
+}
+
+func (h *colorHealth) isFailing() bool { return !h.failingSince.IsZero() }
+
+// isKnownToFail reports whether recent calls prove the fault. A colour without a share gets no calls that could end it.
+func (h *colorHealth) isKnownToFail(now time.Time) bool {
+	return h.isFailing() && now.Sub(h.lastFailure) < faultMemory
+}
+
+// takeProbe reports whether the next call is a probe. A probe that has succeeded is followed by another one at once.
+func (h *colorHealth) takeProbe(now time.Time, calls Counts) bool {
+	isDue := now.Sub(h.probeAt) >= probeInterval && h.divertedSinceProbe >= callsPerProbe-1
+	if !isDue && (calls.Ended == 0 || calls.Failed > 0) {
+		return false
+	}
+	h.probeAt, h.divertedSinceProbe = now, 0
+	return true
+}
+
+func (l *LostColors) all() map[string]*calledService {
+	if all := l.services.Load(); all != nil {
+		return *all
+	}
+	return nil
+}
+
+// Count counts one attempt of a call. It allocates only for the first failure of a service.
+func (l *LostColors) Count(service string, color Color, hasFailed bool) {
+	switch s := l.all()[service]; {
+	case hasFailed && s == nil:
+		l.addService(service)[color].failed.Add(1)
+	case hasFailed:
+		s[color].failed.Add(1)
+	case s != nil:
+		s[color].succeeded.Add(1)
+	}
+}
+
+func (l *LostColors) addService(service string) *calledService {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if s := l.all()[service]; s != nil {
+		return s
+	}
+	s := &calledService{}
+	all := map[string]*calledService{strings.Clone(service): s}
+	maps.Copy(all, l.all())
+	l.services.Store(&all)
+	return s
+}
+
+// Set replaces the lost colours of one list of instances. It keeps the slice. list is any comparable key.
+func (l *LostColors) Set(list any, lost []LostColor) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if len(lost) == 0 {
+		delete(l.lostByList, list)
+		return
+	}
+	if l.lostByList == nil {
+		l.lostByList = map[any][]LostColor{}
+	}
+	l.lostByList[list] = lost
+}
+
+// Update adds the new calls to the scores, and decides which colours the caller avoids. Call it at least once a second.
+func (l *LostColors) Update(now time.Time) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if now.Sub(l.updatedAt) < minUpdateInterval {
+		return
+	}
+	l.updatedAt = now
+	for name, s := range l.all() {
+		var calls [colorCount]Counts
+		var hasAlternative [colorCount]bool
+		for color := Color(1); color < colorCount; color++ {
+			c, isLost := &s[color], false
+			failed := c.failed.Swap(0)
+			calls[color] = Counts{Ended: failed + c.succeeded.Swap(0), Failed: failed}
+			isLost, hasAlternative[color] = l.findLoss(name, color)
+			c.health.observe(now, calls[color], c.diverted.Swap(0), isLost)
+		}
+		for color := Color(1); color < colorCount; color++ {
+			c, other := &s[color], &s[colorCount-color]
+			isAvoided := hasAlternative[color] && c.health.hasFailedInLoss && !other.health.isKnownToFail(now)
+			if c.isAvoided.Store(isAvoided); !isAvoided {
+				c.hasProbe.Store(false)
+			} else if c.health.takeProbe(now, calls[color]) {
+				c.hasProbe.Store(true)
+			}
+		}
+	}
+}
+
+// findLoss reports whether any list has lost the colour of one of the services. The caller must hold l.mu.
+func (l *LostColors) findLoss(services string, color Color) (isLost, hasAlternative bool) {
+	for _, list := range l.lostByList {
+		for _, lost := range list {
+			if lost.Color == color && containsService(services, lost.Service) {
+				isLost, hasAlternative = true, hasAlternative || lost.HasAlternative
+			}
+		}
+	}
+	return isLost, hasAlternative
+}
+
+func containsService(services, service string) bool {
+	for name := range strings.SplitSeq(services, ",") {
+		if name == service {
+			return true
+		}
+	}
+	return false
+}
+
+// State reports whether nearly all calls to a colour of one service fail, and whether the caller avoids it for that.
+func (l *LostColors) State(service string, color Color) (isFailing, isAvoided bool) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for name, s := range l.all() {
+		if containsService(name, service) {
+			isFailing, isAvoided = isFailing || s[color].health.isFailing(), isAvoided || s[color].isAvoided.Load()
+		}
+	}
+	return isFailing, isAvoided
+}
+
+// Admit reports whether an attempt may go to a colour. If the caller avoids the colour, Admit lets only probes pass,
+// and counts each other attempt as diverted. It does not allocate.
+func (l *LostColors) Admit(service string, color Color) (isAdmitted, isProbe bool) {
+	s := l.all()[service]
+	if s == nil || !s[color].isAvoided.Load() {
+		return true, false
+	}
+	if s[color].hasProbe.CompareAndSwap(true, false) {
+		return true, true
+	}
+	s[color].diverted.Add(1)
+	return false, false
+}
