@@ -37,7 +37,7 @@ func TestJobsAreCancelledRepeatedAndOvertaken(t *testing.T) {
 		d.expectExit("apply --wait 1h "+writeVersionPlan(t, "r1", "v3", ""), exit.Refused, `deploy.version is "v2", and this plan has "v3"`, "new name")
 		d.run("promote checkout")
 		checkContainsAll(t, d.applyAndCancel(writeVersionPlan(t, "r1", "v2", "note: edited\n")), "warning: the plan was edited",
-			"deploy the new code to blue (40s)\n    order/blue", "remedy: check that the deployment restarts")
+			"deploy the new code to blue (40s)\n", "    waits for: order/blue", "remedy: check that the deployment restarts")
 
 		if _, _, log := d.run("apply --wait 1m " + second); !strings.Contains(strings.Split(log, "\n")[0], "no process runs release r1") || strings.Contains(log, "Nacos") {
 			t.Errorf("want the missing runner in the first line, and no word about Nacos:\n%s", log)

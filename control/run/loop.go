@@ -53,8 +53,8 @@ func (r *Runner) newSession(channel string) *session {
 	s := &session{runner: r, Executor: steps.Executor{Reader: r.reader(), Deployer: r.deployer, Migrate: r.migrate, PollInterval: r.pollInterval}}
 	s.Store = r.store.With(store.WithRetryTimeout(unlimited))
 	s.Lease = lease.New(s.Store, channel, r.author, r.log, r.pollInterval)
-	s.Store = s.Store.With(store.WithObserver(s.Lease.RecordWait))
-	s.Gates = gates.New(s.Client, r.checker, r.gateObserver)
+	s.Store = s.Store.With(store.WithObserver(s.Lease.RecordEvent))
+	s.Gates = gates.New(s.Client, r.checker, s.observeGate)
 	s.Notifier = announce.New(s.Client, r.panelURL)
 	if r.controller != nil {
 		s.Prepare = func(ctx context.Context, rec *record.Record) error { return r.controller.Prepare(ctx, (*Record)(rec)) }
@@ -175,9 +175,10 @@ func (s *session) execute(ctx context.Context, work steps.Work) steps.Result {
 //
 // Only the next pass acts on that input. So a runner may die at any point, and another one continues from the record.
 func (s *session) runTask(ctx context.Context, task steps.Task) steps.Result {
+	defer s.Lease.ClearWaits()
 	var operation sync.WaitGroup
 	defer operation.Wait()
-	ctx, cancel := context.WithCancel(ctx)
+	ctx, cancel := context.WithCancel(context.WithValue(ctx, leaseKey{}, s.Lease))
 	defer cancel()
 	var result steps.Result
 	if task.Operation != nil {
@@ -198,6 +199,7 @@ func (s *session) runTask(ctx context.Context, task steps.Task) steps.Result {
 		}
 		decision := checks.Decide(snapshot, &s.memory)
 		s.reportSuspicion(snapshot, decision)
+		s.reportLongWait(snapshot)
 		s.report(ctx, snapshot, decision)
 		if decision.Input != "" || decision.EndsWait {
 			return steps.Result{Input: decision.Input, Why: decision.Why, Event: decision.Event}

@@ -29,6 +29,7 @@ func (s *session) report(ctx context.Context, snapshot *checks.Snapshot, decisio
 		}
 	case harm != "":
 		s.Gates.Report(rec, rec.HealthGate().Name, gate.Answer{Verdict: gate.Fails, Text: harm})
+		s.Lease.RecordGate(rec.HealthGate().Name, gate.Answer{}, false) // harm is no wait
 	case decision.Input == Shift && decision.Why != "":
 		s.Gates.Report(rec, rec.HealthGate().Name, gate.Answer{Verdict: gate.NoData, Text: decision.Why, ChangesShare: true})
 	}

@@ -31,6 +31,8 @@ type Input struct {
 	// Wait is a wait of the runner with a known end, and WaitLeft the time until then.
 	Wait     message.Message
 	WaitLeft time.Duration
+	// Blocked is the result of run.Runner.Blocked.
+	Blocked Blocked
 	// IsUnattended means that no process runs the release.
 	IsUnattended bool
 }
@@ -49,6 +51,8 @@ type Timeline struct {
 	// Until is the condition that the present step waits for. UntilLeft is the least time until then; 0: unknown.
 	Until     message.Message
 	UntilLeft time.Duration
+	// Blocked names the processes and gates that keep that condition from becoming true.
+	Blocked Blocked
 	// Left is the time until the end if each automatic hold ends as early as it may, and LeftAtMost if each lasts as
 	// long as it may. Neither includes waits for operators. Both are 0 while the release is stopped or looks for the
 	// cause of harm, and in its first seconds if the traffic is unknown.

@@ -94,6 +94,7 @@ func (w *Watcher) LookWith(ctx context.Context, reports []sdk.Report, unreadable
 		return nil, err
 	}
 	b := &Board{Status: st}
+	var blocked timeline.Blocked
 	rec, err := w.runner.Get(ctx, w.channel)
 	switch {
 	case errors.Is(err, run.ErrNoRelease):
@@ -109,6 +110,9 @@ func (w *Watcher) LookWith(ctx context.Context, reports []sdk.Report, unreadable
 		}
 		if !rec.State.Over() {
 			if b.waitMessage, b.WaitLeft, err = w.runner.WaitMessage(ctx, w.channel); err != nil {
+				return nil, err
+			}
+			if blocked, err = w.runner.Blocked(ctx, rec); err != nil {
 				return nil, err
 			}
 			b.WaitsFor, b.WaitLeft = b.waitMessage.String(), b.WaitLeft.Round(time.Second)
@@ -127,7 +131,7 @@ func (w *Watcher) LookWith(ctx context.Context, reports []sdk.Report, unreadable
 	if rec != nil && !run.IsByHand(rec, b.Channel) {
 		b.Timeline = rec.Timeline(timeline.Input{
 			Now: time.Now(), Status: st, Reports: reports, Health: b.Health,
-			Wait: b.waitMessage, WaitLeft: b.WaitLeft, IsUnattended: !b.noRunnerMessage.IsZero(),
+			Wait: b.waitMessage, WaitLeft: b.WaitLeft, Blocked: blocked, IsUnattended: !b.noRunnerMessage.IsZero(),
 		})
 		b.Health = b.Timeline.Health
 	}

@@ -139,12 +139,14 @@ func (p *pass) observe(ctx context.Context) {
 
 // observeRelease adds the processes that the release waits for, the verdict, and how users fare.
 func (p *pass) observeRelease(ctx context.Context) error {
-	p.waits = append(p.waits, p.session.Blockers()...)
 	board, err := p.session.Watcher.Look(ctx)
 	if err != nil {
 		return fmt.Errorf("cannot read the release in Nacos: %w", err)
 	}
 	p.health, p.account = board.Health, board.Timeline
+	if board.Timeline != nil {
+		p.waits = append(p.waits, board.Timeline.Blocked.Lines()...)
+	}
 	for _, blocker := range board.Holds {
 		p.waits = append(p.waits, blocker.String())
 	}

@@ -141,7 +141,7 @@ func (e *executor) Deploy(ctx context.Context, d run.Deployment) error {
 // await blocks until check finds no shortage. It returns an error at once if pods are stuck.
 func (e *executor) await(ctx context.Context, check func(*cluster.View, *State) ([]cluster.Shortage, error)) error {
 	reason := "no time was left"
-	defer e.session.waits.set(nil)
+	defer run.ReportWait(ctx, "")
 	for {
 		shortages, err := e.poll(ctx, check)
 		if i := slices.IndexFunc(shortages, func(s cluster.Shortage) bool { return s.IsStuck }); i >= 0 {
@@ -152,7 +152,7 @@ func (e *executor) await(ctx context.Context, check func(*cluster.View, *State) 
 			return nil
 		case err == nil:
 			reason = shortages[0].Text
-			e.session.waits.set([]string{reason})
+			run.ReportWait(ctx, reason)
 		case ctx.Err() == nil:
 			reason = err.Error()
 		}

@@ -42,7 +42,6 @@ type Session struct {
 
 	backend  store.Backend
 	executor *executor
-	waits    waitTracker
 	log      *slog.Logger
 	stop     context.CancelFunc
 	ended    chan struct{} // closed when the runner has returned; nil if none was started
@@ -61,11 +60,11 @@ func New(cfg Config, scope *cluster.Scope) *Session {
 	}
 	s := &Session{backend: cfg.Backend, log: log}
 	s.Store = store.New(cfg.Backend, append(slices.Clip(cfg.StoreOptions),
-		store.WithAuthor(author), store.WithInventory(inventory), store.WithObserver(s.waits.observe))...)
+		store.WithAuthor(author), store.WithInventory(inventory))...)
 	s.executor = &executor{session: s, scope: scope, policy: cfg.Policy, object: object}
 	s.Watcher = view.NewWatcher(s.Store, scope.Channel)
 	s.Runner = run.NewRunner(s.Store, run.WithAuthor(author), run.WithController(s.executor), run.WithLogger(log), run.WithPanelURL(cfg.PanelURL),
-		run.WithMigration(handover.Migrate), run.WithObserver(func(run.Change) { s.waits.set(nil) }))
+		run.WithMigration(handover.Migrate))
 	return s
 }
 
@@ -123,7 +122,6 @@ func (s *Session) KeepRunning(rec *run.Record) error {
 	go func() {
 		defer close(ended)
 		defer stop()
-		defer s.waits.set(nil)
 		if _, err := s.Runner.Run(ctx, rec.Channel); err != nil && ctx.Err() == nil {
 			s.log.Info("the runner has stopped; it starts again if a release is in progress", "reason", err)
 		}

@@ -191,17 +191,16 @@ func (a *Activity) printProgress() {
 	}
 	if isTerminal {
 		status := strings.TrimSuffix(cmp.Or(details, fmt.Sprintf("… %s (%s)", description, times)), "\n")
-		if len(wait.Holds) > 0 {
+		if len(wait.Holds) > 0 && details == "" {
 			status += "\nwaits for: " + view.OneLine(wait.Holds[0].String())
 		}
 		a.showStatus(status)
 		return
 	}
 	heading := fmt.Sprintf("%s (%s)", description, times)
-	if details != "" {
+	if details != "" { // a release stores its blockers, and its description has them
 		heading, details, _ = strings.Cut(details, "\n")
-	}
-	if isLong && len(wait.Holds) > 0 {
+	} else if isLong && len(wait.Holds) > 0 {
 		details = explainBlockers(wait.Channel, wait.Holds)
 	}
 	text := strings.TrimSuffix(fmt.Sprintf("… %s\n%s", heading, details), "\n")

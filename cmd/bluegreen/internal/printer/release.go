@@ -60,6 +60,7 @@ func WriteSummary(out io.Writer, b *view.Board, isVerbose bool) {
 		fmt.Fprintln(out, position)
 	}
 	WriteFact(out, "until", FormatUntil(t))
+	WriteBlocked(out, rec.Channel, t.Blocked)
 	WriteFact(out, "traffic", t.Traffic.String())
 	WriteFact(out, "time left", FormatTimeLeft(t))
 	if isVerbose || rec.State.Over() {
@@ -130,8 +131,9 @@ func WriteFurtherFindings(out io.Writer, h *gate.Health) {
 }
 
 // WritePresent writes what the present step waits for, the traffic, how users fare and the time left.
-func WritePresent(out io.Writer, t *timeline.Timeline) {
+func WritePresent(out io.Writer, channel string, t *timeline.Timeline) {
 	WriteFact(out, "until", FormatUntil(t))
+	WriteBlocked(out, channel, t.Blocked)
 	WriteFact(out, "traffic", t.Traffic.String())
 	WriteFact(out, "users", t.Users.Text.String())
 	WriteFact(out, "health", t.Verdict)

@@ -94,7 +94,7 @@ func Of(rec *record.Record, in timeline.Input) *timeline.Timeline {
 	}
 	if present, ok := t.Present(); ok && t.Next.Command == "" {
 		t.Until, t.UntilLeft = a.until(present, users)
-		t.UntilLeft = t.UntilLeft.Round(time.Second)
+		t.UntilLeft, t.Blocked = t.UntilLeft.Round(time.Second), in.Blocked
 		if !a.awaitsFirstCounts() && !a.isEndOpen(users) {
 			a.addTimeLeft(t)
 		}

@@ -2,6 +2,7 @@ package account
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -42,6 +43,7 @@ func (a *account) services(health *gate.Health, users timeline.Users) (table tim
 		rec.RecordPatches(a.Status)
 		late = lateServices(&rec, a.Reports)
 	}
+	wrong := wrongVersions(&rec, late, a.Reports)
 	blamesLate := isOverdue(&rec, late, a.Reports, a.Now)
 	results := rec.Results(health)
 	// Two colours that fail alike pass their comparison, and a rollback or a witness outdates good news.
@@ -49,7 +51,9 @@ func (a *account) services(health *gate.Health, users timeline.Users) (table tim
 	isInDoubt := users.Suffer() || hasNoVerdict || rec.State.IsRollback()
 	for _, name := range rec.KnownServices() {
 		row := describeService(&rec, name, results[name])
-		if slices.Contains(late, name) {
+		if note, isWrong := wrong[name]; isWrong {
+			row.IsInTrouble, row.NoteText = true, note
+		} else if slices.Contains(late, name) {
 			row.IsInTrouble = row.IsInTrouble || blamesLate
 			row.NoteText = noteNotStarted.New(message.Color(rec.Step().Color))
 		}
@@ -182,6 +186,7 @@ const startPause = 10 * time.Second
 // startWatch finds the services that a deployment waits for. The zero value is ready.
 type startWatch struct {
 	late       []string
+	wrong      map[string]message.Message // see [wrongVersions]
 	since      time.Time
 	isTold     bool
 	hasAdvised bool
@@ -194,13 +199,17 @@ func (n *Narrator) ObserveStarts(rec *record.Record, reports []sdk.Report, now t
 	if !rec.ListsVersions() {
 		return nil
 	}
-	if late := lateServices(rec, reports); !slices.Equal(late, w.late) {
-		*w = startWatch{late: late, since: now}
+	late := lateServices(rec, reports)
+	if wrong := wrongVersions(rec, late, reports); !slices.Equal(late, w.late) || !maps.Equal(wrong, w.wrong) {
+		*w = startWatch{late: late, wrong: wrong, since: now}
 	}
 	if len(w.late) == 0 || now.Sub(w.since) < startPause {
 		return nil
 	}
-	text := eventNotStarted.New(message.Color(rec.Step().Color), strings.Join(w.late, ", "))
+	text := joinNotes(w.wrong)
+	if missing := record.Without(w.late, slices.Collect(maps.Keys(w.wrong))); len(missing) > 0 {
+		text = message.Join(text, eventNotStarted.New(message.Color(rec.Step().Color), strings.Join(missing, ", ")))
+	}
 	switch advice := adviseToLeave(rec, w.late[0]); {
 	case !w.hasAdvised && !advice.IsZero() && isOverdue(rec, w.late, reports, now):
 		w.hasAdvised = true

@@ -3,6 +3,7 @@ package account
 import (
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/fleet"
 	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/control/internal/response"
 	"github.com/bluegreen-go/bluegreen/control/plan"
@@ -38,7 +39,7 @@ func (a *account) until(present timeline.Step, users timeline.Users) (message.Me
 	case present.IsAdded && (present.Took < present.Hold || !isBlocked):
 		return a.untilHoldEnds(a.withQuietWait(present), present.Took, users)
 	case isBlocked:
-		return untilUnblocked.New(a.Status.Holds[0].String()), 0
+		return untilUnblocked.New(fleet.Describe(a.Status.Holds[0])), 0
 	case step.IsLastToAbort() && isUntouched && a.plan.Ramp.MaxHold > 0:
 		return a.untilHoldEnds(a.withQuietWait(timeline.Step{}), 0, users)
 	case step.Kind == plan.Close, step.Kind == plan.Withdraw:

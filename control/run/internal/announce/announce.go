@@ -39,6 +39,7 @@ type Notifier struct {
 	sender               *notify.Sender
 	lastNotifiedRevision int64                       // 0: begin with the last change
 	delayAnnouncedAt     sync.Map                    // reason to go back → time.Time
+	blockedRevision      int64                       // the last one whose long wait was announced
 	unlistedSince        time.Time                   // zero while callers reach no service that Nacos has lost
 	faultSeenAt          map[store.Blocker]time.Time // by kind, service and colour
 }

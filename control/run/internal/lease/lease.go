@@ -1,5 +1,5 @@
-// Package lease knows which runners of a release are alive, and which one deploys. Runners write heartbeats and
-// their claim of a deployment into one document.
+// Package lease knows which runners of a release are alive, and which one deploys. Runners write heartbeats, what
+// they wait for, and their claim of a deployment into one document.
 package lease
 
 import (
@@ -19,6 +19,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/control/run/internal/clock"
 	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/control/timeline"
 	"github.com/bluegreen-go/bluegreen/internal/catalog"
 	"github.com/bluegreen-go/bluegreen/internal/wake"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -63,6 +64,8 @@ type List struct {
 	// WaitMessage is the newest [Heartbeat.Wait] as a message with its code, in JSON. Runners of
 	// earlier versions drop it.
 	WaitMessage string `yaml:"waitMessage,omitempty"`
+	// Blocked has the blockers of the present step in JSON; see [List.BlockedAt]. Runners of earlier versions drop it.
+	Blocked string `yaml:"blocked,omitempty"`
 }
 
 // FindHeartbeat returns the heartbeat of the process with the ID; nil if it has none.
@@ -108,6 +111,9 @@ type Lease struct {
 	revision    int64 // of the release
 	waitReason  message.Message
 	waitEndTime time.Time
+	waits       waits
+	storedWaits timeline.Blocked // of the last heartbeat
+	renewedAt   time.Time
 }
 
 // New returns a lease. It writes nothing.
@@ -200,6 +206,8 @@ func (l *Lease) renewHeartbeat(d *List) {
 		encoded, _ := json.Marshal(l.waitReason) // a message always encodes
 		d.WaitMessage = string(encoded)
 	}
+	l.storedWaits, l.renewedAt = l.waits.blocked(now), now
+	d.setBlocked(h, l.storedWaits)
 	d.Runners = append(d.Runners, h)
 }
 
@@ -229,12 +237,8 @@ func (l *Lease) SetReadRevision(release string, revision int64) {
 	l.revision = revision
 }
 
-// RecordWait adds a wait of known length to the next heartbeat.
-func (l *Lease) RecordWait(e store.Event) {
-	s, ok := e.(store.Settling)
-	if !ok {
-		return
-	}
+// recordDelay adds a wait of known length to the next heartbeat.
+func (l *Lease) recordDelay(s store.Settling) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.waitReason = s.Message()

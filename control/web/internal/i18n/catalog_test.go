@@ -120,7 +120,11 @@ func TestEveryEnumValueHasText(t *testing.T) {
 	add("progress.", string(timeline.Past), string(timeline.Present), string(timeline.Coming), string(timeline.Skipped))
 	add("say.", "run")
 	add("say.", "get")
-	for _, k := range []store.BlockerKind{store.Missing, store.Short, store.Behind, store.Blind, store.Differs, store.Busy, store.Started, store.Unreadable, store.Uncoloured} {
+	for _, k := range []store.BlockerKind{
+		store.Missing, store.Short, store.Behind, store.Blind, store.Differs, store.Busy, store.Started, store.Unreadable, store.Uncoloured,
+		store.Undrained, store.Silent, store.Unreported, store.Unregistered, store.Outdated, store.Cold, store.Down, store.Unlisted, store.Bypassed,
+	} {
+		add("cure.", string(k))
 		add("hold.", string(k))
 	}
 	for _, s := range []state.SubscriptionState{state.SubscriptionSingle, state.SubscriptionPrepared, state.SubscriptionColoured, state.SubscriptionClosing} {

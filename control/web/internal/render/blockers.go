@@ -7,6 +7,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/control/run"
 	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/control/timeline"
 	"github.com/bluegreen-go/bluegreen/control/web/internal/state"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -53,10 +54,32 @@ func findBlockers(c *state.Channel, now time.Time) (all []blocker) {
 			since = rec.Since
 		}
 	}
+	stored := storedBlockers(c)
+	if stored.Platform != "" {
+		all = append(all, blocker{Kind: "platform", Details: []message.Message{message.Text(stored.Platform)}, ResponsibleRole: responsibleServiceOwner})
+	}
+	processes := slices.Clone(stored.Processes)
 	if c.Board != nil && runs && now.Sub(since) > blockerGracePeriod {
-		all = append(all, processBlockers(c.Doc.Name, c.Board.Holds)...)
+		// The panel's own view also serves a release by hand, and has the processes that the runner has omitted.
+		processes = append(processes, slices.DeleteFunc(slices.Clone(c.Board.Holds), func(h store.Blocker) bool {
+			return slices.ContainsFunc(stored.Processes, func(p store.Blocker) bool {
+				return p.Kind == h.Kind && p.Service == h.Service && p.Color == h.Color && p.Boot == h.Boot
+			})
+		})...)
+	}
+	all = append(all, processBlockers(c.Doc.Name, processes)...)
+	if len(all) > 0 {
+		all[len(all)-1].OmittedCount += max(0, stored.Omitted-len(processes)+len(stored.Processes))
 	}
 	return all
+}
+
+// storedBlockers returns what the runner of the channel's release waits for.
+func storedBlockers(c *state.Channel) timeline.Blocked {
+	if t := c.Timeline(); t != nil {
+		return t.Blocked
+	}
+	return timeline.Blocked{}
 }
 
 var (

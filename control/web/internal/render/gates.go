@@ -42,6 +42,11 @@ func newGateViews(c *state.Channel) (all []gateView) {
 			own := rec.Gate(name)
 			g.isBlocking = g.Override == nil && (a.Verdict == gate.Fails || a.Verdict == gate.NoData && own.NoData != plan.Pass)
 		}
+		for _, pending := range storedBlockers(c).Gates { // the answer of the runner decides
+			if pending.Name == name {
+				g.Verdict, g.Text, g.isBlocking = strings.ReplaceAll(pending.Verdict.String(), " ", "-"), pending.Text, g.Override == nil
+			}
+		}
 		all = append(all, g)
 	}
 	return all

@@ -9,7 +9,6 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/printer"
 	"github.com/bluegreen-go/bluegreen/control/gate"
-	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/control/run"
 	"github.com/bluegreen-go/bluegreen/control/timeline"
 	"github.com/bluegreen-go/bluegreen/control/view"
@@ -27,7 +26,6 @@ type eventLog struct {
 	lastDetail   string
 	areUsersHurt bool
 	gateVerdicts map[string]gate.Verdict // the last one by step and gate; at first [gate.Passes]
-	pendingGate  *run.GateResult         // the last answer in the present state, unless it has passed
 }
 
 func (l *eventLog) logEvent(e timeline.Event) {
@@ -53,7 +51,6 @@ func (l *eventLog) logChange(c run.Change) (isNew bool) {
 		return false
 	}
 	l.lastSkippedRevision = c.Revision
-	l.pendingGate = nil
 	return true
 }
 
@@ -69,12 +66,6 @@ func (l *eventLog) logGate(r run.GateResult) {
 		}
 		return
 	}
-	isSilent := r.Gate == plan.SplitName && verdict == gate.NoData // usual at little traffic, and no reason for the wait
-	if verdict != gate.Passes && !isSilent {
-		l.pendingGate = &r
-	} else if l.pendingGate != nil && l.pendingGate.Gate == r.Gate {
-		l.pendingGate = nil
-	}
 	key := r.Step + " " + r.Gate
 	isNews := verdict != gate.NoData && l.gateVerdicts[key] != verdict // no data is normal until there are enough requests
 	if !isNews && !l.isVerbose {
@@ -89,16 +80,6 @@ func (l *eventLog) logGate(r run.GateResult) {
 
 func describeGate(r run.GateResult) string {
 	return fmt.Sprintf("%s: %s: %s", r.Gate, r.Answer.Verdict, view.OneLine(r.Answer.Text))
-}
-
-// describePendingGate returns a line for the gate that the step waits for; "" if there is none.
-func (l *eventLog) describePendingGate() string {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if l.pendingGate == nil {
-		return ""
-	}
-	return "gate " + describeGate(*l.pendingGate) + "\n"
 }
 
 // hasSaid reports whether the last event with a reason had this one.

@@ -63,7 +63,7 @@ func (v *liveView) describe(ctx context.Context, isTerminal bool) string {
 	if isTerminal {
 		text.WriteString("\n")
 		printer.WriteSteps(&text, t, liveSteps)
-		printer.WritePresent(&text, t)
+		printer.WritePresent(&text, v.board.Release.Channel, t)
 	} else {
 		text.WriteString(cmp.Or(t.Position(), t.State.String()))
 		if present, _ := t.Present(); present.Took >= time.Second && t.Next.Command == "" {
@@ -71,6 +71,7 @@ func (v *liveView) describe(ctx context.Context, isTerminal bool) string {
 		}
 		text.WriteString("\n")
 		printer.WriteFact(&text, "until", printer.FormatUntil(t))
+		printer.WriteBlocked(&text, v.board.Release.Channel, t.Blocked)
 		printer.WriteSuspicion(&text, t)
 		printer.WriteFact(&text, "time left", printer.FormatTimeLeft(t))
 	}

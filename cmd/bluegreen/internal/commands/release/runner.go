@@ -95,9 +95,7 @@ func (r *runner) runToEnd(ctx context.Context, s *store.Store, releases *run.Run
 	r.advise = func(c run.Change) { r.logAdvice(ctx, releases, channel, c) }
 	followCtx, stopFollowing := context.WithCancel(ctx)
 	live := newLiveView(s, channel)
-	r.client.Activity.SetDescriber(func(isTerminal bool) string {
-		return live.describe(followCtx, isTerminal) + r.events.describePendingGate()
-	})
+	r.client.Activity.SetDescriber(func(isTerminal bool) string { return live.describe(followCtx, isTerminal) })
 	var following sync.WaitGroup
 	if r.client.OnPublish != "" {
 		following.Go(func() { session.RunHookOnChanges(followCtx, r.client.Out, s, channel) })

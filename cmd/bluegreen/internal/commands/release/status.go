@@ -96,7 +96,8 @@ func printRelease(out *printer.Printer, b *view.Board, isVerbose bool) error {
 			Faults     []store.Blocker   `json:"faults,omitempty"`
 			Possible   []run.Input       `json:"possible,omitempty"`
 			Services   timeline.Services `json:"services,omitzero"`
-		}{b.Release.ForDisplay(), b.Unattended, b.Health, b.Harm, faults, b.Legal(), b.Timeline.Services}), result)
+			Blockers   []string          `json:"blockers,omitempty"`
+		}{b.Release.ForDisplay(), b.Unattended, b.Health, b.Harm, faults, b.Legal(), b.Timeline.Services, b.Timeline.Blocked.Lines()}), result)
 	}
 	printer.WriteSummary(out.Stdout, b, isVerbose)
 	return result
