@@ -21,7 +21,9 @@ func (d *testCLI) applyFor(text string, meanwhile func()) string {
 	ctx, cancel := context.WithCancel(d.t.Context())
 	var log bytes.Buffer
 	var running sync.WaitGroup
-	running.Go(func() { cli.Run(ctx, cli.Environment{Out: &log, Err: &log, Connect: d.connect}, []string{"apply", file}) })
+	running.Go(func() {
+		cli.Run(ctx, cli.Environment{Out: &log, Err: &log, Connect: d.connect}, []string{"apply", file})
+	})
 	func() {
 		defer running.Wait()
 		defer cancel()

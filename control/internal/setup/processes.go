@@ -18,6 +18,7 @@ var (
 	textNoProcess           = message.Declare("risk.no-process", "no process reports as service %s")
 	textMisspelledService   = message.Declare("risk.misspelled-service", "no process reports as service %s; did you mean %s?")
 	remedyCorrectServices   = message.Declare("remedy.correct-services", "to correct a service name, run bluegreen channel set %s --services …")
+	remedyCheckLocation     = message.Declare("remedy.check-location", "no other process reports either; start the services, or check the address of Nacos, the ID of the namespace and the group")
 	textColorWithoutProcess = message.Declare("risk.color-without-process", "no %s process of service %s sends reports, so the service is unavailable while %s is drained")
 	remedyStartProcess      = message.Declare("remedy.start-process", "start a process with BLUE_GREEN_COLOR=%s, or remove service %s from the channel")
 	textAboutService        = message.Declare("risk.about-service", "service %s on %s: %s")
@@ -94,6 +95,9 @@ func findTooFewProcesses(s *Snapshot, c *Channel) (all []Finding) {
 			continue
 		case slices.Contains(absent, b.Service):
 			f.Text, f.Remedy = textNoProcess.New(b.Service), remedyCorrectServices.New(c.Name)
+			if len(s.Reports) == 0 {
+				f.Remedy = remedyCheckLocation.New()
+			}
 			if near := value.Nearest(b.Service, others...); near != "" {
 				f.Text = textMisspelledService.New(b.Service, near)
 			}

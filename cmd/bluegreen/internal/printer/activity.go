@@ -35,6 +35,7 @@ type Activity struct {
 	expectedEndTime time.Time                    // when the activity ends, if known
 	wait            store.Waiting                // zero unless the activity is a wait for processes
 	describe        func(isTerminal bool) string // see [Activity.SetDescriber]
+	probe           func() string                // see [Activity.SetProbe]
 
 	changeSignal chan struct{}
 	stopSignal   chan struct{}
@@ -62,7 +63,7 @@ func (a *Activity) Set(what string, duration time.Duration) {
 		return
 	}
 	a.mu.Lock()
-	a.description, a.startTime, a.expectedEndTime, a.wait = what, time.Now(), time.Time{}, store.Waiting{}
+	a.description, a.startTime, a.expectedEndTime, a.wait, a.probe = what, time.Now(), time.Time{}, store.Waiting{}, nil
 	if duration > 0 {
 		a.expectedEndTime = a.startTime.Add(duration)
 	}
@@ -80,7 +81,7 @@ func (a *Activity) SetDescription(what string) {
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.description = what
+	a.description, a.probe = what, nil
 }
 
 // SetFromEvent begins the activity that follows an event of a store.
@@ -124,6 +125,33 @@ func (a *Activity) SetDescriber(describe func(isTerminal bool) string) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.describe = describe
+}
+
+// SetProbe sets a function that finds the description for each report, until another description is set. It may block
+// for a moment.
+func (a *Activity) SetProbe(probe func() string) {
+	if a == nil {
+		return
+	}
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.probe = probe
+}
+
+// runProbe updates the description by the function of [Activity.SetProbe].
+func (a *Activity) runProbe() {
+	a.mu.Lock()
+	probe := a.probe
+	a.mu.Unlock()
+	if probe == nil {
+		return
+	}
+	description := probe()
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if a.probe != nil {
+		a.description = description
+	}
 }
 
 // Stop ends the reports and waits for the goroutine.
@@ -174,6 +202,7 @@ func (a *Activity) delayBeforeReport(i int) time.Duration {
 }
 
 func (a *Activity) printProgress() {
+	a.runProbe()
 	a.mu.Lock()
 	wait := a.wait
 	describe := a.describe

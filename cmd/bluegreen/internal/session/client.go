@@ -1,7 +1,6 @@
 package session
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -28,8 +27,9 @@ type Client struct {
 	// Activity is set by WithStore, unless ProgressInterval is set.
 	Activity *printer.Activity
 
-	channel        string              // the command's channel; "": none, or several
-	servicesByFlag map[string][]string // services that must belong to the channel
+	hasNamedLocation bool                // see [Client.WarnIfNoProcess]
+	channel          string              // the command's channel; "": none, or several
+	servicesByFlag   map[string][]string // services that must belong to the channel
 }
 
 // ForStage returns a copy of the client that uses the Nacos from the stage of a plan.
@@ -50,13 +50,14 @@ func (c *Client) WithStore(ctx context.Context, f func(s *store.Store, conn *con
 		return err
 	}
 	if c.ProgressInterval == 0 { // otherwise the store reports its waits
-		c.Activity = c.Out.StartActivity("waiting for Nacos at "+cmp.Or(target.Nacos.Address, target.Nacos.Endpoint), c.OnlyUrgentEvents)
+		c.Activity = c.Out.StartActivity(waitingForNacos+describeAddress(target), c.OnlyUrgentEvents)
 		defer c.Activity.Stop()
 	}
 	conn, err := c.Connect(ctx, target)
 	if err != nil {
 		return err
 	}
+	c.Activity.SetProbe(func() string { return describeSlowCommand(ctx, conn.Backend, describeAddress(target)) })
 	opts = append(opts, store.WithAuthor(c.Author), store.WithNote(c.Note), c.dubboRulesOption(target, conn))
 	if conn.InstancesByService != nil {
 		opts = append(opts, store.WithRegistry(conn.InstancesByService))
@@ -65,7 +66,12 @@ func (c *Client) WithStore(ctx context.Context, f func(s *store.Store, conn *con
 		if err := c.checkServices(ctx, s); err != nil {
 			return err
 		}
-		return view.ExplainMissing(ctx, s, c.channel, f(s, conn))
+		defer c.Activity.SetDescription("closing the connection to Nacos")
+		err := view.ExplainMissing(ctx, s, c.channel, f(s, conn))
+		if errors.Is(err, store.ErrNotFound) {
+			c.WarnIfNoProcess(ctx, s)
+		}
+		return err
 	}
 	if c.IsDryRun {
 		return errors.Join(c.executeDryRun(conn, opts, checkAndCall), connect.Close(conn.Close))

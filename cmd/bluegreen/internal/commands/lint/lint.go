@@ -64,6 +64,7 @@ recorded requests.`,
 				return printFindings(g.Out, found)
 			}
 			return client.WithStore(cmd.Context(), func(s *store.Store, conn *connect.Connection) error {
+				client.WarnIfNoProcess(cmd.Context(), s)
 				found, err := lintNacos(cmd.Context(), s.With(brokers.ConsumersWithoutSDKOptions()...), conn.Backend)
 				if err != nil {
 					return err

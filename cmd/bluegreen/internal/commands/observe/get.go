@@ -49,6 +49,9 @@ runs until it is interrupted.`,
 				if err != nil {
 					return err
 				}
+				if len(b.Processes) == 0 {
+					client.WarnIfNoProcess(cmd.Context(), s)
+				}
 				if g.Out.IsStructured() {
 					return g.Out.Encode(b)
 				}

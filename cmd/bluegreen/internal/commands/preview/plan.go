@@ -113,6 +113,9 @@ func previewPlan(ctx context.Context, client *session.Client, stage *input.Stage
 		return result, nil
 	}
 	err = client.WithStore(ctx, func(s *store.Store, _ *connect.Connection) (err error) {
+		if len(e.Reports) == 0 {
+			client.WarnIfNoProcess(ctx, s)
+		}
 		releases := run.NewRunner(s, run.WithHostChecks(), client.ConfigFilesOption(stage.ConfigFiles))
 		if result.Apply, err = releases.PreviewBegin(ctx, stage.PlanText, stage.Stage); err != nil {
 			return err

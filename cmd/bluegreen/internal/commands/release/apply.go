@@ -113,6 +113,7 @@ func checkStageCompleted(ctx context.Context, r *runner, stage *input.Stage, con
 
 func applyStage(ctx context.Context, r *runner, stage *input.Stage, f applyFlags) error {
 	return r.withReleaseRunner(ctx, func(s *store.Store, releases *run.Runner) error {
+		r.client.WarnIfNoProcess(ctx, s)
 		b := &beginning{r.client, s, releases, stage, f}
 		var stored *run.Record
 		err := b.retryWhileInUse(ctx, func() (err error) {

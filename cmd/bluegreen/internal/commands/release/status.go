@@ -44,6 +44,9 @@ given up or rolled back.`,
 					return printManualRelease(g.Out, manual)
 				}
 				b := readBoard(cmd.Context(), s, rec)
+				if b.Status != nil && len(b.Processes) == 0 {
+					client.WarnIfNoProcess(cmd.Context(), s)
+				}
 				run.NewRunner(s).ReadDeadLetters(cmd.Context(), b.Release)
 				if writeErr != nil && !b.Release.State.Over() { // a living runner cannot write its heartbeat either
 					b.Unattended = view.Line(writeErr) + "; no traffic can shift, and a runner may have decided more than this shows"

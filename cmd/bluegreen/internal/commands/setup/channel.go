@@ -28,7 +28,10 @@ func newChannelCreateCommand(g *session.Globals) *cobra.Command {
 			if len(services) == 0 {
 				return exit.Usagef("channel create: --services is missing")
 			}
-			return client.ChangeChannel(cmd.Context(), func(s *store.Store) (store.Doc, error) { return s.Create(cmd.Context(), args[0], services) })
+			return client.ChangeChannel(cmd.Context(), func(s *store.Store) (store.Doc, error) {
+				client.WarnIfNoProcess(cmd.Context(), s)
+				return s.Create(cmd.Context(), args[0], services)
+			})
 		},
 	}
 	cmd.Flags().StringSliceVar(&services, "services", nil, "services that are released together")
