@@ -77,6 +77,11 @@ func TestHotfixRollbackAndReports(t *testing.T) {
 
 		hotfix := writePlanFile(t, strings.Replace(shortPlan, "r1", "r2", 1))
 		d.expectExit("apply "+hotfix, exit.Refused, "a release is already running")
+		checkContainsAll(t, d.mustRun("plan "+hotfix), "replaces the unfinished release r1, so apply needs --replace\napply --replace would begin\n")
+		otherColor := d.mustRun("plan " + writePlanFile(t, strings.NewReplacer("r1", "r2", "blue", "green").Replace(shortPlan)))
+		if strings.Contains(otherColor, "refuse") || strings.Index(otherColor, "deploy to blue") > strings.Index(otherColor, "deploy to green") {
+			t.Errorf("got\n%s\nwant no refusal, and the drained colour first", otherColor)
+		}
 		pipeline = d.runInBackground("apply --replace " + hotfix)
 		d.deployManually(sdk.Blue, "v3")
 		d.awaitManualStep("accept blue")
@@ -93,7 +98,8 @@ func TestHotfixRollbackAndReports(t *testing.T) {
 		pipeline = d.runInBackground("rollback checkout --note slow")
 		d.deployManually(sdk.Green, "v1")
 		d.deployManually(sdk.Blue, "v1")
-		checkContainsAll(t, <-pipeline, "exit 0", "release r2 is rolled back", "blue is drained")
+		checkContainsAll(t, <-pipeline, "exit 0", "release r2 is rolled back", "runner  green is drained\n",
+			"runner  all users have the old code again: green has all requests, and blue is drained\n", "\norder    v3    v1")
 		checkContainsAll(t, d.mustRun("rollback checkout"), "r2 is rolled back")
 		d.expectExit("status checkout", exit.ReleaseGivenUp, "rolled back")
 		d.checkReports()
@@ -104,6 +110,7 @@ func (d *testCLI) checkReports() {
 	checkContainsAll(d.t, strings.Join(strings.Fields(d.mustRun("releases checkout")), " "), "r2 rolled back", "slow r1 replaced", "ticket|4711")
 	checkContainsAll(d.t, d.mustRun("report checkout r1"), "# Release r1 of checkout", `ticket\|4711`, "| order | v1 | v2 |", "| blue | drained |", "## Where the time went", "release: r1")
 	checkContainsAll(d.t, d.mustRun("report checkout r2"), "| service | before and after | rolled back |", "ann@desk", "## Where the time went\n", "| open blue |", "## Where the time went in the rollback")
+	checkContainsAll(d.t, d.mustRun("report checkout r2"), "## Earlier attempts", "| r1 | order v2, payment v2 |", `| aborted, then replaced | ticket\|4711 |`, "| order | v1 | v3 |")
 	var report view.Report
 	if err := json.Unmarshal([]byte(d.mustRun("report checkout -o json")), &report); err != nil || report.Replaces != "r1" || report.After["order"] != "v3" || report.Before["order"] != "v1" {
 		d.t.Errorf("got %v, %+v", err, report)

@@ -26,6 +26,9 @@ const archivePrefix = catalog.Archive
 // maxKeptReleases is the number of releases that a channel keeps, including the last one.
 const maxKeptReleases = 50
 
+// resultReplaced is the [Summary.Result] of a release that another one has replaced.
+const resultReplaced = "replaced"
+
 // Summary is one line in the list of a channel's releases.
 type Summary struct {
 	Release string `yaml:"release" json:"release"`
@@ -54,7 +57,7 @@ func (r *Record) Summary() Summary {
 		case Abort, GateBad, Rollback, record.Abandon:
 			s.Why = cmp.Or(c.Why, s.Why)
 		case record.Replace:
-			s.Result = "replaced"
+			s.Result = resultReplaced
 			s.Ended = c.At
 		}
 	}

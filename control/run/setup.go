@@ -80,6 +80,10 @@ type BeginPreview struct {
 	Waits []Obstacle `json:"waits,omitempty"`
 	// Instead says why there is no new release, although nothing is wrong: the plan changes nothing, or its release is stored.
 	Instead string `json:"instead,omitempty"`
+	// Replaces names the unfinished release that is in the way, if [Runner.Replace] would replace it. All other fields
+	// then describe that call, and First is the colour with which it would begin.
+	Replaces string    `json:"replaces,omitempty"`
+	First    sdk.Color `json:"first,omitzero"`
 	// IsUnchanged means that the versions and documents of the plan are in force already.
 	IsUnchanged bool `json:"unchanged,omitempty"`
 	// Unknown lists what the preview cannot know.
@@ -92,15 +96,22 @@ type Obstacle struct {
 	Text string `json:"text"`           // with the remedy and the code
 }
 
-// PreviewBegin says whether [Runner.BeginStage] would store the release, and whether its first step would wait. It
-// changes nothing. While a service has no process, it waits 10 s for one to reconnect, as BeginStage does.
+// PreviewBegin says whether [Runner.BeginStage] would store the release, and whether its first step would wait. For a
+// hotfix, it previews [Runner.Replace]. It changes nothing. While a service has no process, it waits 10 s
+// for one to reconnect, as BeginStage does.
 func (r *Runner) PreviewBegin(ctx context.Context, text, stage string) (*BeginPreview, error) {
 	b, err := r.readPendingRelease(ctx, text, stage)
 	if err != nil {
 		return nil, err
 	}
 	preview := &BeginPreview{Unknown: r.describeUnknowns(b.record.ParsedPlan())}
-	if last := b.previousRelease; last != nil && last.Release() == b.record.Release() && last.Stage == stage && last.State.Status != GivenUp {
+	if r.wouldReplace(ctx, b) {
+		preview.Replaces = b.previousRelease.Release()
+		if err := r.rehearseReplacement(ctx, &b); err != nil {
+			preview.Refusals = []Obstacle{{Text: err.Error()}}
+		}
+		preview.First = b.record.First()
+	} else if last := b.previousRelease; last != nil && last.Release() == b.record.Release() && last.Stage == stage && last.State.Status != GivenUp {
 		if _, err := r.CheckRepeat(ctx, (*Record)(last), text); err != nil {
 			preview.Refusals = []Obstacle{{Text: err.Error()}}
 		} else {
@@ -116,6 +127,29 @@ func (r *Runner) PreviewBegin(ctx context.Context, text, stage string) (*BeginPr
 	found, err := r.findSetupFaults(ctx, b.record, b.channelDoc.Channel, setup.Plan)
 	preview.Refusals, preview.Waits = append(preview.Refusals, toObstacles(found.With(setup.Refuse))...), toObstacles(found.With(setup.Wait))
 	return preview, err
+}
+
+// wouldReplace reports whether the plan is a hotfix: [Runner.Replace] would begin it in place of an unfinished release.
+func (r *Runner) wouldReplace(ctx context.Context, b pendingRelease) bool {
+	last := b.previousRelease
+	if last == nil || last.State.Over() {
+		return false
+	}
+	return last.IsAmendedBy(b.record.ParsedPlan()) || last.Release() != b.record.Release() && r.checkStopped(ctx, last) == nil
+}
+
+// rehearseReplacement is like [Runner.rehearse], for [Runner.Replace].
+func (r *Runner) rehearseReplacement(ctx context.Context, b *pendingRelease) error {
+	if err := cmp.Or(r.checkNameAndRunner(*b), checkReplacement(*b)); err != nil {
+		return err
+	}
+	rec, err := r.previewRecord(ctx, b.record.Plan, b.record.Stage)
+	if err != nil {
+		return err
+	}
+	b.record = rec
+	_, err = r.prepareConfig(ctx, rec)
+	return cmp.Or(err, rec.CheckSize())
 }
 
 // rehearse completes the record of a new release, and returns the error of [Runner.BeginStage] that no check has.

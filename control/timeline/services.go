@@ -14,6 +14,8 @@ type Services struct {
 	Rows []Service `json:"rows,omitempty"`
 	// Unchanged has the names of all other services, sorted.
 	Unchanged []string `json:"unchanged,omitempty"`
+	// IsGoingBack means that the services return from To to From. Displays then swap these columns.
+	IsGoingBack bool `json:"-"`
 	// Advice says how the release can continue without the services in trouble; zero if it cannot.
 	Advice message.Message `json:"-"`
 }

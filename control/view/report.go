@@ -24,6 +24,7 @@ type Report struct {
 	Channel  string            `json:"channel"`
 	Replaces string            `json:"replaces,omitempty"` // the name of an unfinished release
 	Verdict  string            `json:"verdict,omitempty"`  // the last one of the gate health
+	Attempts []Attempt         `json:"attempts,omitempty"` // the earlier ones; see [Report.AddAttempts]
 	Services timeline.Services `json:"services,omitzero"`
 	Log      []run.Change      `json:"log"` // includes the overrides
 	Times    []run.StepTime    `json:"times"`
@@ -81,6 +82,7 @@ func (r *Report) Markdown() string {
 		}
 	}
 	r.writeCause(&m)
+	r.writeAttempts(&m)
 	var gaps [][]string
 	for _, gap := range r.Gaps {
 		gaps = append(gaps, []string{gap.Service, gap.Text.String()})
@@ -158,6 +160,7 @@ func (r *Report) writeServices(m *markdownWriter) {
 			services.Rows = append(services.Rows, timeline.Service{Name: name, From: r.Before[name], To: r.After[name]})
 		}
 	}
+	services.IsGoingBack = false // the headings say what has become of the versions
 	head, rows := ServiceTable(services)
 	switch ResultText(r.Summary) {
 	case string(run.Completed):

@@ -22,6 +22,9 @@ func ServiceTable(services timeline.Services) (head []string, rows [][]string) {
 		return versions
 	}
 	for _, s := range services.Rows {
+		if services.IsGoingBack {
+			s.From, s.To = s.To, s.From
+		}
 		versions := []string{OneLine(s.Name), OneLine(cmp.Or(s.From, "-")), OneLine(cmp.Or(s.To, "-"))}
 		verdict := []string{fmt.Sprint(s.Calls), fmt.Sprint(s.Failed), cmp.Or(string(s.Verdict), "-")}
 		rows = append(rows, selectCells(versions, verdict, s.Note))

@@ -49,6 +49,9 @@ func writeServicesBriefly(out io.Writer, services timeline.Services) {
 	rest := slices.DeleteFunc(slices.Clone(services.Rows), func(s timeline.Service) bool {
 		isPlain := !s.IsInTrouble && s.Note == "" && s.Verdict != gate.Untried && s.Untried.Count()+s.Failing.Count() == 0
 		if isPlain {
+			if services.IsGoingBack {
+				s.To = s.From
+			}
 			plain = append(plain, strings.TrimSpace(s.Name+" "+s.To))
 		}
 		return isPlain
@@ -57,7 +60,7 @@ func writeServicesBriefly(out io.Writer, services timeline.Services) {
 		WriteServices(out, services)
 		return
 	}
-	WriteServices(out, timeline.Services{Rows: rest, Advice: services.Advice})
+	WriteServices(out, timeline.Services{Rows: rest, Advice: services.Advice, IsGoingBack: services.IsGoingBack})
 	writeList(out, "changed, without a finding", strings.Join(plain, ", "))
 	writeList(out, "unchanged", strings.Join(services.Unchanged, ", "))
 }

@@ -68,6 +68,8 @@ type reader struct {
 	isBack    bool // deployments restore the old code
 	isWitness bool
 	isAsking  bool
+	// hasOpenedOldCode means that a rollback has opened the colour to which it has deployed the old code.
+	hasOpenedOldCode bool
 }
 
 func (r *reader) pass(c record.Change) {
@@ -76,6 +78,9 @@ func (r *reader) pass(c record.Change) {
 	r.isWitness = c.Input == record.Witness || r.isWitness && !endsWitness
 	r.isBack = c.Input == record.GiveUp || c.IsRollback || r.isBack && !startsAgain
 	r.isAsking = c.Input == record.Ask || r.isAsking && c.Status == record.Waiting
+	if kind := plan.Kind(c.Event.Kind); c.Input == record.Done && kind != plan.Withdraw {
+		r.hasOpenedOldCode = c.IsRollback && kind == plan.Open
+	}
 	r.previous = c
 }
 
@@ -226,6 +231,8 @@ func (r *reader) describeResult(c record.Change) message.Message {
 		return eventAborted.New(message.Color(p.First.Other()), payload(p, true))
 	case !isKnown:
 		return message.Text(c.Step)
+	case step.Kind == plan.Withdraw && r.hasOpenedOldCode:
+		return eventUsersAreBack.New(payload(p, true), message.Color(step.Color.Other()), color)
 	case step.Kind == plan.Person && c.Status == record.Running:
 		return message.Message{}
 	}

@@ -166,6 +166,7 @@ var (
 	eventExtend         = message.Declare("timeline.event.extend", "keeps watching")
 	eventRecovered      = message.Declare("timeline.event.recovered", "users fare as before the release again")
 	eventAborted        = message.Declare("timeline.event.aborted", "%s has all requests, with %s")
+	eventUsersAreBack   = message.Declare("timeline.event.users-back", "all users have %s again: %s has all requests, and %s is drained")
 	eventAbortBlocked   = message.Declare("timeline.event.abort-blocked", "cannot complete the abort")
 	eventAbortTooLate   = message.Declare("timeline.event.abort-too-late", "cannot abort any more")
 	eventEndsHold       = message.Declare("timeline.event.ends-hold", "ends the hold of this step: %s")

@@ -66,6 +66,7 @@ func (a *account) services(health *gate.Health, users timeline.Users) (table tim
 			table.Unchanged = append(table.Unchanged, name)
 		}
 	}
+	table.IsGoingBack = !rec.State.IsAbandoned && (rec.State.IsRollback() || rec.State.ReturnsFirstColor())
 	slices.SortStableFunc(table.Rows, func(x, y timeline.Service) int {
 		return cmp.Compare(urgency(y, results[y.Name]), urgency(x, results[x.Name]))
 	})

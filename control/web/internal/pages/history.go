@@ -84,11 +84,17 @@ func translateResults(v *render.Views, all []run.Summary) []run.Summary {
 // DownloadReport sends the report of a release as a Markdown file.
 func (h *HistoryHandler) DownloadReport(w http.ResponseWriter, r *http.Request) {
 	rec, err := run.NewRunner(h.Store).Find(r.Context(), r.PathValue("channel"), r.PathValue("release"))
+	var earlier []*run.Record
+	if err == nil {
+		earlier, err = run.NewRunner(h.Store).EarlierAttempts(r.Context(), rec)
+	}
 	if err != nil {
 		h.Writer.ShowActionError(w, r, err)
 		return
 	}
+	report := view.NewReport(rec)
+	report.AddAttempts(earlier)
 	w.Header().Set("Content-Type", "text/markdown; charset=utf-8")
 	w.Header().Set("Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": rec.Channel + "-" + rec.Release() + ".md"}))
-	_, _ = w.Write([]byte(view.NewReport(rec).Markdown())) //nolint:gosec // a download, not HTML; the client may have disconnected
+	_, _ = w.Write([]byte(report.Markdown())) //nolint:gosec // a download, not HTML; the client may have disconnected
 }

@@ -62,8 +62,9 @@ func newReportCommand(g *session.Globals) *cobra.Command {
 		Use: "report CHANNEL [RELEASE]", Short: "Write the report of a release as Markdown, or with -o json",
 		Long: `This command writes what a release has done: the versions before and after, what the new code
 has changed, who did what and why, the verdicts, overrides and certificates, the duration of
-each step, and the plan. Without a name it takes the last release; "bluegreen releases" lists
-the others. URLs in the plan are reduced to their host, because they may contain secrets.`,
+each step, and the plan. It also lists the earlier attempts of the release, and why they ended.
+Without a name it takes the last release; "bluegreen releases" lists the others.
+URLs in the plan are reduced to their host, because they may contain secrets.`,
 		Example: "bluegreen report checkout > report.md\nbluegreen report checkout 2026-11-21-a -o json",
 		Args:    usage.RequireFirstArg("CHANNEL", 2),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -74,7 +75,12 @@ the others. URLs in the plan are reduced to their host, because they may contain
 				}
 				run.NewRunner(s).ReadDeadLetters(cmd.Context(), rec)
 				addSuspicion(cmd.Context(), s, rec)
+				earlier, err := run.NewRunner(s).EarlierAttempts(cmd.Context(), rec)
+				if err != nil {
+					return err
+				}
 				report := view.NewReport(rec)
+				report.AddAttempts(earlier)
 				if g.Out.IsStructured() {
 					return g.Out.Encode(report)
 				}

@@ -19,11 +19,17 @@ func printOutlook(out *printer.Printer, result previewResult) {
 	case apply.Instead != "":
 		out.Printf("apply would begin no release: %s\n\n", view.OneLine(apply.Instead))
 		return
-	case len(apply.Refusals)+len(apply.Waits) == 0:
-		out.Printf("apply would begin\n")
 	}
-	printObstacles(out, "apply would refuse this plan", apply.Refusals)
-	printObstacles(out, "apply would wait before it changes anything, and fail at the time limit", apply.Waits)
+	command := "apply"
+	if apply.Replaces != "" {
+		command = "apply --replace"
+		out.Printf("this plan replaces the unfinished release %s, so apply needs --replace\n", view.OneLine(apply.Replaces))
+	}
+	if len(apply.Refusals)+len(apply.Waits) == 0 {
+		out.Printf("%s would begin\n", command)
+	}
+	printObstacles(out, command+" would refuse this plan", apply.Refusals)
+	printObstacles(out, command+" would wait before it changes anything, and fail at the time limit", apply.Waits)
 	for _, line := range apply.Unknown {
 		out.Printf("  unknown: %s\n", line)
 	}
@@ -53,6 +59,9 @@ const refusalPrefix = "apply refuses this plan: "
 
 // isInOutlook reports whether [printOutlook] has printed a risk.
 func isInOutlook(apply *run.BeginPreview, risk foresight.Risk) bool {
+	if apply != nil && apply.Replaces != "" && risk.Code == "release-in-progress" {
+		return true
+	}
 	return apply != nil && slices.ContainsFunc(slices.Concat(apply.Refusals, apply.Waits), func(o run.Obstacle) bool {
 		return o.Code != "" && o.Code == risk.Code || risk.Text == refusalPrefix+o.Text
 	})

@@ -45,7 +45,7 @@ func newPlanCommand(g *session.Globals) *cobra.Command {
 		Long: `This command first says whether apply would begin on this host, and what it would refuse or wait
 for. Then it shows the versions that change, the risks, what the ramp can detect at the current
 traffic, the range of the duration, and the phases. --verbose shows each step, and the work that
-the release controls. During a release, plan shows the versions that apply --replace would give.
+the release controls. For a hotfix of an unfinished release, it previews apply --replace.
 It reads the channel and its processes; without Nacos, or with --offline, it reads only the file.
 It changes nothing.`,
 		Example: "bluegreen plan release.yaml\nbluegreen plan release.yaml --offline --stage production",
@@ -120,7 +120,12 @@ func previewPlan(ctx context.Context, client *session.Client, stage *input.Stage
 		if result.Apply, err = releases.PreviewBegin(ctx, stage.PlanText, stage.Stage); err != nil {
 			return err
 		}
-		f.Risks = append(f.Risks, risksOfRefusals(result.Apply)...)
+		if result.Apply.Replaces != "" && e.Channel.IsActive() {
+			if err := result.forecastReplacement(e, risks); err != nil {
+				return err
+			}
+		}
+		result.Forecast.Risks = append(result.Forecast.Risks, risksOfRefusals(result.Apply)...)
 		if result.Services, err = releases.PreviewServices(ctx, stage.PlanText, stage.Stage); err != nil {
 			return err
 		}
@@ -128,6 +133,19 @@ func previewPlan(ctx context.Context, client *session.Client, stage *input.Stage
 		return err
 	})
 	return result, err
+}
+
+// forecastReplacement repeats the forecast with the steps of a hotfix, which begins with the drained colour.
+func (r *previewResult) forecastReplacement(e foresight.Estate, risks []foresight.Risk) error {
+	p := *r.Plan
+	p.First, p.Drain = r.Apply.First, plan.Ramp{}
+	f, err := foresight.Look(&p, e)
+	if err != nil {
+		return err
+	}
+	f.Risks = append(f.Risks, risks...)
+	r.Plan, r.Steps, r.Forecast = &p, p.Steps(), f
+	return nil
 }
 
 // readPreviewData reads the channel and its processes from Nacos.
