@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"testing"
+	"time"
 
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/cli"
 	"github.com/bluegreen-go/bluegreen/internal/test/leakcheck"
@@ -19,6 +20,7 @@ func TestMain(m *testing.M) {
 	if os.Getenv(actAsCommandEnv) != "" {
 		os.Exit(cli.Run(context.Background(), cli.Environment{Out: os.Stdout, Err: os.Stderr}, os.Args[1:]))
 	}
+	time.Local = time.UTC // the golden files have it
 	if os.Getenv(helperEnv) != "" {
 		os.Exit(m.Run()) // no test reads the result of a leak check here, and it would wait for its limit
 	}

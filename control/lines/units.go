@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/sdk/line"
@@ -113,7 +114,7 @@ func retireBlockers(all []Process, l *line.Line, set string) []store.Blocker {
 			blockers = append(blockers, p.newBlocker(store.Busy, fmt.Sprintf("with %d units of work on set %s", units, set)))
 		case !p.Gone.IsZero() && hasSet:
 			blockers = append(blockers, p.newBlocker(store.Missing, fmt.Sprintf("since %s, and may have left units of work on set %s; wait until another process adopts them, or declare them ended",
-				p.Gone.Format(time.RFC3339), set)))
+				message.Stamp(p.Gone), set)))
 		}
 	}
 	slices.SortStableFunc(blockers, func(a, b store.Blocker) int {

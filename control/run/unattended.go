@@ -53,7 +53,7 @@ func (e *UnattendedError) Message() message.Message {
 	case e.Unknown:
 		reason = textRunnerUnknown.New(e.Release)
 	case e.Last != nil:
-		reason = textRunnerDead.New(e.Release, e.Last.By, e.Last.At.Format(time.RFC3339))
+		reason = textRunnerDead.New(e.Release, e.Last.By, message.Stamp(e.Last.At))
 	}
 	if e.Controller != "" {
 		return message.Join(reason, hintCheckController.New(e.Controller))

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/control/internal/ramp"
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -44,4 +45,15 @@ func Count(n int) string {
 }
 
 // Stamp returns a time in UTC as text, to the second.
-func Stamp(t time.Time) string { return t.UTC().Format("2006-01-02 15:04:05 UTC") }
+func Stamp(t time.Time) string { return message.Stamp(t) }
+
+// InZone returns a text with each result of [Stamp] in a time zone, as in "2026-11-21 21:03:43 +08:00". The flags of
+// the command accept that form.
+func InZone(text string, zone *time.Location) string {
+	return message.ReplaceStamps(text, func(t time.Time) string {
+		if _, offset := t.In(zone).Zone(); offset == 0 {
+			return Stamp(t)
+		}
+		return t.In(zone).Format(time.DateTime + " -07:00")
+	})
+}

@@ -63,8 +63,17 @@ func NewReport(rec *run.Record) *Report {
 	return r
 }
 
-// Markdown returns the report as Markdown. Users' text cannot become markup in it.
-func (r *Report) Markdown() string {
+// Markdown returns the report as Markdown, with times in UTC. Users' text cannot become markup in it.
+func (r *Report) Markdown() string { return r.MarkdownIn(time.UTC) }
+
+// MarkdownIn is like [Report.Markdown], with times in another zone.
+func (r *Report) MarkdownIn(zone *time.Location) string {
+	var plan markdownWriter
+	plan.writeCodeBlock("Plan", "yaml", r.Plan)
+	return InZone(r.markdownWithoutPlan(), zone) + plan.String()
+}
+
+func (r *Report) markdownWithoutPlan() string {
 	var m markdownWriter
 	t := r.timeline()
 	fmt.Fprintf(&m, "# Release %s of %s\n\n", escapeMarkdown(r.Release), escapeMarkdown(r.Channel))
@@ -111,7 +120,6 @@ func (r *Report) Markdown() string {
 	m.writeTable("Certificates", []string{"time", "by", "colour", "result", "revision", "processes that reported", "declared dead"}, drains)
 	m.writeTable("Log", []string{"time", "by", "event"}, log)
 	r.writeTimes(&m, t)
-	m.writeCodeBlock("Plan", "yaml", r.Plan)
 	return m.String()
 }
 
@@ -221,7 +229,7 @@ func formatTime(t time.Time) string {
 	if t.IsZero() {
 		return ""
 	}
-	return t.UTC().Format(time.DateTime) + " UTC"
+	return Stamp(t)
 }
 
 func formatDuration(d time.Duration) string {

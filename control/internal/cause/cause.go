@@ -109,7 +109,7 @@ func (e Example) Text() message.Message {
 	case Unsampled:
 		format = textUnsampled
 	}
-	return format.New(e.At.UTC().Format(time.TimeOnly), e.Process, e.Host, e.PID, e.ID)
+	return format.New(e.At.UTC().Format(time.DateTime), e.Process, e.Host, e.PID, e.ID)
 }
 
 // String returns the English text, followed by the link.

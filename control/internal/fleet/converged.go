@@ -27,7 +27,7 @@ func (r *Roster) ConvergenceBlockers(doc Document, need func(service string, col
 	for _, m := range WithoutWaived(doc.Channel, missing) {
 		seen := msgSeenEarlier.New()
 		if !m.lastSeen.IsZero() {
-			seen = msgLastSeen.New(m.lastSeen.UTC().Format(time.TimeOnly))
+			seen = msgLastSeen.New(m.lastSeen.UTC().Format(time.DateTime))
 		}
 		blockers = append(blockers, NewBlocker(m.Report.Identity, KindMissing, message.Join(seen, msgStateUnknown.New())))
 	}

@@ -10,7 +10,7 @@ import (
 )
 
 // examplePattern matches a line of `bluegreen status`. Its groups are the service and the ID.
-var examplePattern = regexp.MustCompile(`(?m)^example: [\d:]{8} UTC, (\S+)/blue on \S+ \(pid \d+\), log ID ([0-9a-f]{32})$`)
+var examplePattern = regexp.MustCompile(`(?m)^example: [\d-]{10} [\d:]{8} \S+, (\S+)/blue on \S+ \(pid \d+\), log ID ([0-9a-f]{32})$`)
 
 // expectCauseInLog goes the way of the emergency page, from an abort to the error of the last service.
 func (j *Journey) expectCauseInLog() {

@@ -223,7 +223,7 @@ func (a *Activity) printProgress() {
 		if len(wait.Holds) > 0 && details == "" {
 			status += "\nwaits for: " + view.OneLine(wait.Holds[0].String())
 		}
-		a.showStatus(status)
+		a.showStatus(LocalTimes(status))
 		return
 	}
 	heading := fmt.Sprintf("%s (%s)", description, times)
@@ -233,5 +233,5 @@ func (a *Activity) printProgress() {
 		details = explainBlockers(wait.Channel, wait.Holds)
 	}
 	text := strings.TrimSuffix(fmt.Sprintf("… %s\n%s", heading, details), "\n")
-	fmt.Fprintln(a.out, strings.ReplaceAll(text, "\n", "\n"+indent))
+	fmt.Fprintln(a.out, strings.ReplaceAll(LocalTimes(text), "\n", "\n"+indent))
 }

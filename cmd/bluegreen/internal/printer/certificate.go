@@ -35,19 +35,19 @@ func certificateSummary(c *store.Certificate) string {
 // WriteCertificate prints a certificate. If roster is false, it prints only the problems and not
 // the processes.
 func WriteCertificate(out io.Writer, c *store.Certificate, roster bool) {
-	fmt.Fprintln(out, certificateSummary(c))
+	fmt.Fprintln(out, LocalTimes(certificateSummary(c)))
 	for _, f := range c.Forced {
-		fmt.Fprintln(out, "  forced:", f)
+		fmt.Fprintln(out, "  forced:", LocalTimes(f))
 	}
 	for _, b := range c.Abandoned {
-		fmt.Fprintln(out, "  abandoned:", b)
+		fmt.Fprintln(out, "  abandoned:", LocalTimes(b.String()))
 	}
 	if c.MoreAbandoned > 0 {
 		fmt.Fprintln(out, "  abandoned:", c.MoreAbandoned, "more")
 	}
 	if c.Revoked != nil {
 		for _, h := range c.Revoked.Why {
-			fmt.Fprintln(out, " ", h)
+			fmt.Fprintln(out, " ", LocalTimes(h.String()))
 		}
 	} else {
 		for _, text := range c.Uncovered {

@@ -44,11 +44,18 @@ func New(stdout, stderr io.Writer, terminalSize func() (columns, rows int)) *Pri
 	return &Printer{Stdout: consoleStream{c, stdout}, Stderr: consoleStream{c, stderr}, Format: Text, TerminalSize: terminalSize, console: c}
 }
 
-// Printf writes a part of the result.
-func (p *Printer) Printf(format string, args ...any) { fmt.Fprintf(p.Stdout, format, args...) }
+// Printf writes a part of the result, with local times.
+func (p *Printer) Printf(format string, args ...any) {
+	fmt.Fprint(p.Stdout, LocalTimes(fmt.Sprintf(format, args...)))
+}
 
-// Logf writes progress or a warning.
-func (p *Printer) Logf(format string, args ...any) { fmt.Fprintf(p.Stderr, format, args...) }
+// PrintDocument writes a text as it is.
+func (p *Printer) PrintDocument(text string) { fmt.Fprint(p.Stdout, text) }
+
+// Logf writes progress or a warning, with local times.
+func (p *Printer) Logf(format string, args ...any) {
+	fmt.Fprint(p.Stderr, LocalTimes(fmt.Sprintf(format, args...)))
+}
 
 // Logger returns a logger that writes to Stderr.
 func (p *Printer) Logger() *slog.Logger { return slog.New(slog.NewTextHandler(p.Stderr, nil)) }

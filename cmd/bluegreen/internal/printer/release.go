@@ -26,7 +26,7 @@ func FormatCommandList(legal []run.Input) string {
 // WriteFact writes one line with a label, unless the text is empty.
 func WriteFact(out io.Writer, label, text string) {
 	if text != "" {
-		fmt.Fprintf(out, "%s: %s\n", label, view.OneLine(text))
+		fmt.Fprintf(out, "%s: %s\n", label, LocalTimes(view.OneLine(text)))
 	}
 }
 
@@ -35,7 +35,7 @@ func WriteFact(out io.Writer, label, text string) {
 func WriteSummary(out io.Writer, b *view.Board, isVerbose bool) {
 	rec := b.Release
 	t := b.Timeline
-	when := view.Stamp(rec.Since)
+	when := LocalTimes(view.Stamp(rec.Since))
 	if rec.State.Status == run.Completed {
 		when += formatSeconds(", after ", rec.Since.Sub(rec.Summary().Began))
 	}
@@ -80,7 +80,7 @@ func writeTrouble(out io.Writer, b *view.Board) {
 	rec := b.Release
 	t := b.Timeline
 	if t.Reason != "" {
-		fmt.Fprintf(out, "because %s\n", t.Reason)
+		fmt.Fprintf(out, "because %s\n", LocalTimes(t.Reason))
 	}
 	WriteCause(out, rec)
 	WriteSuspicion(out, t)
@@ -220,14 +220,6 @@ func formatSeconds(prefix string, d time.Duration) string {
 		return ""
 	}
 	return prefix + d.Round(time.Second).String()
-}
-
-// WriteEvent writes an event as one line.
-func WriteEvent(out io.Writer, e timeline.Event) { WriteLogLine(out, e.At, e.By.String(), e.String()) }
-
-// WriteLogLine writes the time, the actor and the text of an event.
-func WriteLogLine(out io.Writer, at time.Time, actor, text string) {
-	fmt.Fprintf(out, "%s  %-6s  %s\n", at.UTC().Format(time.TimeOnly), view.OneLine(actor), view.OneLine(text))
 }
 
 // DescribeStepEnd describes the conditions for the next step to begin.

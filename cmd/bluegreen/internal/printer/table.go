@@ -17,6 +17,7 @@ const (
 // WriteTable writes rows with aligned columns. A cell that would end beyond column 120 moves below its row,
 // after its heading. It is not wrapped inside its column, so that a search in a log still finds its text.
 func WriteTable(out io.Writer, rows [][]string) {
+	rows = withLocalTimes(rows)
 	if lines := alignColumns(rows); longest(lines) <= maxLineWidth {
 		for _, line := range lines {
 			fmt.Fprintln(out, line)
@@ -37,6 +38,16 @@ func WriteTable(out io.Writer, rows [][]string) {
 	for _, row := range rows {
 		writeWideRow(out, row, headings, widths)
 	}
+}
+
+func withLocalTimes(rows [][]string) [][]string {
+	local := make([][]string, len(rows))
+	for i, row := range rows {
+		for _, cell := range row {
+			local[i] = append(local[i], LocalTimes(cell))
+		}
+	}
+	return local
 }
 
 func writeWideRow(out io.Writer, row, headings []string, widths []int) {
@@ -60,7 +71,7 @@ func writeWideRow(out io.Writer, row, headings []string, widths []int) {
 // WriteIndented writes a text in indented lines of at most 120 characters. Words stay whole.
 func WriteIndented(out io.Writer, text string) {
 	prefix := indent
-	for _, line := range wrapWords(text, maxLineWidth-len(indent)-columnGap) {
+	for _, line := range wrapWords(LocalTimes(text), maxLineWidth-len(indent)-columnGap) {
 		fmt.Fprintln(out, prefix+line)
 		prefix = indent + strings.Repeat(" ", columnGap)
 	}

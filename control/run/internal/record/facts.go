@@ -10,6 +10,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/control/internal/cause"
 	"github.com/bluegreen-go/bluegreen/control/internal/fleet"
+	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/internal/appconfig"
@@ -163,7 +164,7 @@ func (r *Record) DeadLetterText() string {
 	if len(counts) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("at least %s; to deliver them again: bluegreen mq replay %s --dead-letters --since %s", strings.Join(counts, ", "), r.Channel, r.StartTime().Format(time.RFC3339))
+	return fmt.Sprintf("at least %s; to deliver them again: bluegreen mq replay %s --dead-letters --since '%s'", strings.Join(counts, ", "), r.Channel, message.Stamp(r.StartTime()))
 }
 
 // ConfigChange records one configuration document of a release. A colour that should run the new code

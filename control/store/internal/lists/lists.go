@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/control/store/internal/storage"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/sdk/condition"
@@ -76,7 +77,7 @@ func Check(ctx context.Context, s *storage.Client, ch *sdk.Channel) error {
 		l, err := Load(ctx, s, name)
 		lists[name] = l
 		if err == nil && !l.Expires.IsZero() && !time.Now().Before(l.Expires) {
-			err = fmt.Errorf("list %s (owner %s) expired at %s", name, l.Owner, l.Expires.Format(time.RFC3339))
+			err = fmt.Errorf("list %s (owner %s) expired at %s", name, l.Owner, message.Stamp(l.Expires))
 		}
 		errs = append(errs, err)
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/control/store/internal/drain"
 	"github.com/bluegreen-go/bluegreen/control/store/internal/model"
 	"github.com/bluegreen-go/bluegreen/control/store/internal/operation"
@@ -49,7 +50,7 @@ func RefuseIfOtherOperatorDrains(ctx context.Context, op *operation.Operation, c
 			continue // the drain has ended
 		}
 		return model.NewRuleError(model.RuleStepOrder, op.Doc.Channel, "operator %s has been draining %s since %s (revision %d, %s); wait until the drain ends, or use --force to send traffic to %s again",
-			d.By, color, d.Since.Format("15:04:05 MST"), op.Doc.Revision, op.Doc.Publish.Note, color)
+			d.By, color, message.Stamp(d.Since), op.Doc.Revision, op.Doc.Publish.Note, color)
 	}
 	return nil
 }

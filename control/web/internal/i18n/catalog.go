@@ -91,7 +91,7 @@ func (c *Catalog) Translate(m message.Message) string {
 // as English, for screen readers.
 func (c *Catalog) Message(m message.Message) template.HTML {
 	text, isTranslated := m.Translate(c.Messages)
-	out := template.HTMLEscapeString(text)
+	out := string(WithTimes(text))
 	if !isTranslated && text != "" && c.Lang != Languages[0] {
 		out = `<span lang="en">` + out + "</span>"
 	}

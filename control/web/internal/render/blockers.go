@@ -88,7 +88,7 @@ var (
 )
 
 func describeZeroShare(z *sdk.Zero) message.Message {
-	m := textZeroShare.New(message.Color(z.Color), z.At.Format(time.RFC3339), z.By)
+	m := textZeroShare.New(message.Color(z.Color), message.Stamp(z.At), z.By)
 	if z.Why == "" {
 		return m
 	}

@@ -2,7 +2,6 @@ package render
 
 import (
 	"fmt"
-	"html/template"
 	"strings"
 	"time"
 )
@@ -21,15 +20,6 @@ func (v *Views) formatDuration(d time.Duration) string {
 	default:
 		return v.Text("duration.minutes", seconds/60, seconds%60)
 	}
-}
-
-// formatTime renders a time in UTC. The browser converts it to the user's time zone.
-func formatTime(t time.Time) template.HTML {
-	if t.IsZero() {
-		return "–"
-	}
-	t = t.UTC()
-	return template.HTML(fmt.Sprintf(`<time datetime="%s">%s UTC</time>`, t.Format(time.RFC3339), t.Format("2006-01-02 15:04:05"))) //nolint:gosec // made of a time alone
 }
 
 func formatPercent(part float64) string {

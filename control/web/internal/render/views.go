@@ -32,8 +32,8 @@ func Load() (map[string]*Views, error) {
 		}
 		v := &Views{Catalog: w}
 		v.Templates, err = template.New(lang).Funcs(template.FuncMap{
-			"t": w.Text, "time": formatTime, "color": w.Color, "path": url.PathEscape,
-			"message": w.Message, "duration": v.formatDuration,
+			"t": w.Text, "time": i18n.Time, "color": w.Color, "path": url.PathEscape,
+			"message": w.Message, "times": i18n.WithTimes, "duration": v.formatDuration,
 			"rowid": rowID, "tab": newSelectedTab, "move": v.MoveTitle, "moveeffect": v.moveEffect, "blocked": v.blockerTitle,
 			"both": func() []sdk.Color { return sdk.Colors[:] }, "add": func(a, b int) int { return a + b },
 		}).ParseFS(templateFiles, "templates/*.html")

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"regexp"
 	"strconv"
 	"time"
 
@@ -18,6 +19,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/run"
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/control/view"
+	"github.com/bluegreen-go/bluegreen/internal/input/value"
 	"github.com/bluegreen-go/bluegreen/mq/handover"
 )
 
@@ -89,6 +91,8 @@ func (a *replayArgs) readSpan(ctx context.Context, s *store.Store, now time.Time
 	return span, err
 }
 
+var zoneSuffix = regexp.MustCompile(`:\d\d(\.\d+)? ?(Z|UTC|[+-]\d\d:?\d\d)$`)
+
 // parseTimeFlag stores the time of a flag, unless the flag is empty.
 func parseTimeFlag(name, text string, now time.Time, into *time.Time) (err error) {
 	if text == "" {
@@ -98,7 +102,8 @@ func parseTimeFlag(name, text string, now time.Time, into *time.Time) (err error
 		*into = now.Add(-ago.Abs())
 		return nil
 	}
-	if *into, err = time.Parse(time.RFC3339, text); err != nil {
+	// A time without a zone is refused: the reader of local times would not expect UTC.
+	if *into, err = value.Time(text); err != nil || !zoneSuffix.MatchString(text) {
 		return exit.Usagef("--%s: got %q, want a time such as 2026-11-21T14:30:00+08:00, or a duration such as 2h", name, text)
 	}
 	return nil

@@ -107,12 +107,13 @@ func writeRelease(out io.Writer, b *view.Board, isVerbose bool) {
 
 // writeEvents prints the last events of a release, without the reason that the board begins with.
 func writeEvents(out io.Writer, t *timeline.Timeline) {
-	fmt.Fprintln(out, "\nEvents")
+	fmt.Fprintln(out)
+	log := printer.Log{Out: out}
 	for _, e := range t.Events[max(0, len(t.Events)-maxShownEvents):] {
 		if strings.HasSuffix(t.Reason, e.Detail) {
 			e.Detail = ""
 		}
-		printer.WriteEvent(out, e)
+		log.WriteEvent(e)
 	}
 }
 
@@ -123,7 +124,7 @@ func writeChannelStatus(out io.Writer, st *store.Status, isShort bool) {
 	if len(st.Holds) > 0 {
 		fmt.Fprintln(out, "Blockers of the next step")
 		for _, h := range st.Holds {
-			fmt.Fprintln(out, "  ✗", h)
+			fmt.Fprintln(out, "  ✗", printer.LocalTimes(h.String()))
 		}
 		fmt.Fprintln(out)
 	}

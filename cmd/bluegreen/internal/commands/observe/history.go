@@ -75,7 +75,7 @@ func printHistory(ctx context.Context, out *printer.Printer, s *store.Store, cha
 		}
 		return nil
 	case one:
-		out.Printf("%s", all[0].Document)
+		out.PrintDocument(all[0].Document)
 		return nil
 	}
 	rows := [][]string{{"REVISION", "AT", "BY", "STATE", "BLUE", "GREEN", "NOTE"}}

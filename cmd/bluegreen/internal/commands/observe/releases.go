@@ -84,7 +84,7 @@ URLs in the plan are reduced to their host, because they may contain secrets.`,
 				if g.Out.IsStructured() {
 					return g.Out.Encode(report)
 				}
-				g.Out.Printf("%s", report.Markdown())
+				g.Out.PrintDocument(report.MarkdownIn(time.Local))
 				return nil
 			})
 		},

@@ -2,7 +2,6 @@ package release
 
 import (
 	"fmt"
-	"io"
 	"strings"
 	"sync"
 	"time"
@@ -16,7 +15,7 @@ import (
 
 // eventLog writes one line for each event of a release. Its methods are safe for concurrent use.
 type eventLog struct {
-	out io.Writer
+	log printer.Log
 	// isVerbose adds each new answer of a gate.
 	isVerbose bool
 	// lastSkippedRevision is set before the run. Changes up to it are not written.
@@ -40,7 +39,7 @@ func (l *eventLog) logEvent(e timeline.Event) {
 	if e.Detail != "" {
 		l.lastDetail = e.Detail
 	}
-	printer.WriteEvent(l.out, e)
+	l.log.WriteEvent(e)
 }
 
 // logChange follows the event of a change. It reports whether the change is new.
@@ -90,5 +89,5 @@ func (l *eventLog) hasSaid(reason string) bool {
 }
 
 func (l *eventLog) writeLine(at time.Time, actor timeline.Actor, text string) {
-	printer.WriteLogLine(l.out, at, string(actor), text)
+	l.log.WriteLine(at, string(actor), text)
 }

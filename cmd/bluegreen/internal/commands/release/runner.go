@@ -29,7 +29,7 @@ type runner struct {
 }
 
 func newRunner(client *session.Client) *runner {
-	return &runner{client: client, events: &eventLog{out: client.Out.Stderr}}
+	return &runner{client: client, events: &eventLog{log: printer.Log{Out: client.Out.Stderr}}}
 }
 
 // bindCommand adds the flags of the commands that run a release. Without --verbose, such a command prints

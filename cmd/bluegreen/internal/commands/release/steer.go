@@ -160,7 +160,7 @@ func sendOperatorInput(ctx context.Context, client *session.Client, channel stri
 func printLastInput(out *printer.Printer, rec *run.Record) {
 	for _, e := range rec.Timeline(timeline.Input{}).Events {
 		if e.Revision == rec.Revision && e.Actor == timeline.Person {
-			printer.WriteEvent(out.Stdout, e)
+			out.Printf("%s  %s  %s\n", view.Stamp(e.At), view.OneLine(e.By.String()), view.OneLine(e.String()))
 		}
 	}
 }

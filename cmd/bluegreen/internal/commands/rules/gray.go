@@ -32,7 +32,7 @@ func newGrayGetCommand(g *session.Globals) *cobra.Command {
 					return g.Out.Encode(gray)
 				}
 				text, err := sdk.Render(gray)
-				g.Out.Printf("%s", text)
+				g.Out.PrintDocument(text)
 				return err
 			})
 		},

@@ -12,6 +12,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/session"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/usage"
 	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/control/view"
 	"github.com/bluegreen-go/bluegreen/internal/input/ids"
 	"github.com/bluegreen-go/bluegreen/internal/input/value"
 	"github.com/bluegreen-go/bluegreen/sdk/condition"
@@ -109,7 +110,7 @@ func printList(out *printer.Printer, h condition.Header) error {
 	}
 	until := "never expires"
 	if !h.Expires.IsZero() {
-		until = "until " + h.Expires.Format(time.RFC3339)
+		until = "until " + view.Stamp(h.Expires)
 	}
 	out.Printf("list %s, revision %d: %d ids, %s, %s\n", h.Name, h.Revision, h.IDs, printer.DashIfEmpty(h.Owner), until)
 	return nil

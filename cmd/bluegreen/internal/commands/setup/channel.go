@@ -93,7 +93,7 @@ func printDocument(ctx context.Context, client *session.Client, channel string) 
 		if client.Out.IsStructured() {
 			return client.Out.Encode(doc.Channel)
 		}
-		client.Out.Printf("%s", doc.Text)
+		client.Out.PrintDocument(doc.Text)
 		return nil
 	})
 }

@@ -143,7 +143,7 @@ func newGrayCommand(g *session.Globals) *cobra.Command {
 						return g.Out.Encode(now.Gray)
 					}
 					text, err := sdk.Render(now.Gray)
-					g.Out.Printf("%s", text)
+					g.Out.PrintDocument(text)
 					return err
 				})
 			}

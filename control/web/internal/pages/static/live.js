@@ -3,17 +3,21 @@
 (() => {
   "use strict";
   const body = document.body;
-  const language = document.documentElement.lang;
-  const clock = new Intl.DateTimeFormat(language, { dateStyle: "short", timeStyle: "medium" });
-  const short = new Intl.DateTimeFormat(language, { timeStyle: "medium" });
+  const two = (n) => String(n).padStart(2, "0");
 
-  // times converts times to the user's time zone. It omits the date of today's times.
+  // zone names the user's time zone at a time, as the command does and its flags accept it.
+  const zone = (at) => {
+    const minutes = Math.abs(at.getTimezoneOffset());
+    if (minutes === 0) return "UTC";
+    return `${at.getTimezoneOffset() < 0 ? "+" : "-"}${two(Math.floor(minutes / 60))}:${two(minutes % 60)}`;
+  };
+
+  // times converts times to the user's time zone.
   const times = (root) => {
-    const today = new Date().toDateString();
     for (const t of root.querySelectorAll("time[datetime]")) {
       const at = new Date(t.dateTime);
-      t.title ||= t.textContent;
-      t.textContent = (at.toDateString() === today ? short : clock).format(at);
+      const date = `${at.getFullYear()}-${two(at.getMonth() + 1)}-${two(at.getDate())}`;
+      t.textContent = `${date} ${two(at.getHours())}:${two(at.getMinutes())}:${two(at.getSeconds())} ${zone(at)}`;
     }
   };
 

@@ -1,0 +1,11 @@
+package printer
+
+import (
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/control/view"
+)
+
+// LocalTimes returns a text with its times in the zone of this host. The functions of this package that write lines
+// and tables apply it. Stored documents and JSON keep their times.
+func LocalTimes(text string) string { return view.InZone(text, time.Local) }
