@@ -7,6 +7,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/connect"
 	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/secret"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 

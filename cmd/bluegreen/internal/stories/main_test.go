@@ -19,6 +19,8 @@ import (
 var seedFlag = flag.Uint64("seed", 1, "first seed")
 
 func TestMain(m *testing.M) {
+	time.Local = time.UTC // the golden files have it
+
 	debug.SetGCPercent(800) // a story has little live data
 	runtime.GOMAXPROCS(1)   // on the virtual clock, a second thread mostly looks for work
 	for _, variable := range os.Environ() {

@@ -107,7 +107,7 @@ func writeRelease(out io.Writer, b *view.Board, isVerbose bool) {
 
 // writeEvents prints the last events of a release, without the reason that the board begins with.
 func writeEvents(out io.Writer, t *timeline.Timeline) {
-	fmt.Fprintln(out)
+	fmt.Fprintln(out, "\nEvents")
 	log := printer.Log{Out: out}
 	for _, e := range t.Events[max(0, len(t.Events)-maxShownEvents):] {
 		if strings.HasSuffix(t.Reason, e.Detail) {
