@@ -1,7 +1,6 @@
 package printer
 
 import (
-	"cmp"
 	"fmt"
 	"strings"
 
@@ -52,8 +51,7 @@ func explainBlockers(channel string, blockers []store.Blocker) string {
 		if more := len(all) - maxExplainedBlockers; more > 0 {
 			fmt.Fprintf(&text, "and %d more\n", more)
 		}
-		remedy := cmp.Or(remedies[kind], `"bluegreen get CHANNEL" shows the details`)
-		fmt.Fprintln(&text, "  remedy:", strings.NewReplacer("CHANNEL", channel, "BOOT", all[0].Boot).Replace(remedy))
+		fmt.Fprintln(&text, "  remedy:", remedyFor(channel, all[0]))
 	}
 	return text.String()
 }

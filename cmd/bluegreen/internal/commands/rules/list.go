@@ -1,8 +1,6 @@
 package rules
 
 import (
-	"time"
-
 	"github.com/spf13/cobra"
 
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/connect"
