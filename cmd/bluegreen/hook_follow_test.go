@@ -13,6 +13,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/cli"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/exit"
+	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 // fakeProxy returns a command for --on-publish, and a function that returns the split it has set.
@@ -87,6 +88,27 @@ func TestCommandFailsIfProxyCannotBeChecked(t *testing.T) {
 		code := cli.Run(t.Context(), cli.Environment{Out: out, Err: out, Connect: d.connect}, strings.Fields("zero checkout blue"))
 		if code != exit.ProxyOutdated || !strings.Contains(out.String(), "cannot check whether a proxy follows: channel checkout: no route") {
 			t.Errorf("got exit %d, want %d and the error of Nacos:\n%s", code, exit.ProxyOutdated, out.String())
+		}
+	})
+}
+
+func TestTwoRunsOfOneJobSucceedWithAHook(t *testing.T) {
+	hook, split := fakeProxy(t)
+	withCLI(t, func(t *testing.T, d *testCLI) {
+		<-time.After(time.Minute)
+		d.mustRun("channel create checkout --services order,payment")
+		defer d.runUntilStopped("hook checkout --watch --on-publish " + hook)()
+		line := "apply " + writePlanFile(t, shortPlan)
+		jobs := []<-chan string{d.runInBackground(line), d.runInBackground(line + " --poll 70ms")}
+		d.deployManually(sdk.Blue, "v2")
+		d.awaitManualStep("accept blue")
+		d.mustRun("promote checkout")
+		d.deployManually(sdk.Green, "v2")
+		for _, job := range jobs {
+			checkContainsAll(t, <-job, "exit 0\n", "release r1 is completed")
+		}
+		if got := split(); got != "1:1" {
+			t.Errorf("the proxy has %s, want 1:1", got)
 		}
 	})
 }

@@ -26,7 +26,7 @@ type publishHook struct {
 	stderr  io.Writer
 
 	hasFailed         atomic.Bool
-	publishedChannels sync.Map // the names of the channels that were published without a command
+	publishedChannels sync.Map // the last [ownPublish] by channel, if there is no command
 }
 
 // storeOption returns the option that runs the command, or that records the published channels if
@@ -35,7 +35,7 @@ func (h *publishHook) storeOption() store.Option {
 	if h.command == "" {
 		return store.WithObserver(func(e store.Event) {
 			if p, ok := e.(store.Published); ok {
-				h.publishedChannels.Store(p.Channel, true)
+				h.publishedChannels.Store(p.Channel, ownPublish{p.Revision, time.Now()})
 			}
 		})
 	}
@@ -54,8 +54,8 @@ func (h *publishHook) checkProxy(ctx context.Context, s *store.Store) error {
 	if h.hasFailed.Load() {
 		return fmt.Errorf("%w: --on-publish failed; retry it with bluegreen hook", exit.ErrProxyOutdated)
 	}
-	for channel := range h.publishedChannels.Range {
-		switch err := s.CheckHooks(ctx, channel.(string)); {
+	for channel, last := range h.publishedChannels.Range {
+		switch err := awaitProxy(ctx, s, channel.(string), last.(ownPublish)); {
 		case errors.Is(err, store.ErrHookBehind):
 			return fmt.Errorf("%w: channel %s: %w", exit.ErrProxyOutdated, channel, err)
 		case err == nil, errors.Is(err, store.ErrNotFound): // the command may have deleted the channel
@@ -65,6 +65,31 @@ func (h *publishHook) checkProxy(ctx context.Context, s *store.Store) error {
 		}
 	}
 	return nil
+}
+
+type ownPublish struct {
+	revision int64
+	at       time.Time
+}
+
+// proxyTimeout is how long after a publish the hook of another process may set the proxy.
+const proxyTimeout = 10 * time.Second
+
+// awaitProxy returns the result of [store.Store.CheckHooks] as soon as the proxy follows, or after [proxyTimeout]. The
+// publish may not have waited for that hook: a second runner of the release has made it, or has interrupted the wait.
+func awaitProxy(ctx context.Context, s *store.Store, channel string, last ownPublish) error {
+	err := s.CheckHooks(ctx, channel)
+	if !errors.Is(err, store.ErrHookBehind) {
+		return err
+	}
+	deadline := last.at.Add(proxyTimeout)
+	if doc, err := s.Document(ctx, channel); err == nil && doc.Revision > last.revision {
+		deadline = time.Now().Add(proxyTimeout)
+	}
+	for errors.Is(err, store.ErrHookBehind) && time.Now().Before(deadline) && pause.For(ctx, hookPollInterval/2) {
+		err = s.CheckHooks(ctx, channel)
+	}
+	return err
 }
 
 func (h *publishHook) run(ctx context.Context, p store.Published) error {

@@ -19,6 +19,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/run"
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/internal/input/value"
+	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 // applyFlags contains the flags of apply.
@@ -120,7 +121,12 @@ func applyStage(ctx context.Context, r *runner, stage *input.Stage, f applyFlags
 			if stored, err = b.findStored(ctx); err != nil || stored != nil {
 				return err
 			}
-			return b.begin(ctx)
+			if err = b.begin(ctx); errors.Is(err, run.ErrRuns) || errors.Is(err, sdk.ErrConflict) {
+				if twin, findErr := b.findStored(ctx); findErr == nil && twin != nil { // another run of this job was faster
+					stored, err = twin, nil
+				}
+			}
+			return err
 		})
 		switch isCompleted := stored != nil && stored.State.Over(); {
 		case errors.Is(err, run.ErrUnchanged):
