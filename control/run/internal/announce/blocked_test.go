@@ -2,7 +2,9 @@ package announce
 
 import (
 	"encoding/json"
+	"log/slog"
 	"net/http"
+	"net/http/httptest"
 	"strings"
 	"testing"
 	"time"
@@ -12,7 +14,6 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/run/internal/record"
 	"github.com/bluegreen-go/bluegreen/control/run/internal/recordstore"
 	"github.com/bluegreen-go/bluegreen/control/timeline"
-	"github.com/bluegreen-go/bluegreen/internal/test/memnet"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -29,26 +30,27 @@ func TestPeopleHearOnceOfALongWait(t *testing.T) {
 		"a long deployment":  {plan.DeployTo, longStart, "", "the step waits: 3 more blockers"},
 		"a wrong version":    {plan.DeployTo, 0, "order has v2", "the step waits: order has v2"},
 	} {
-		memnet.Test(t, func(t *testing.T) {
+		t.Run(name, func(t *testing.T) {
 			var got []string
-			receiver := memnet.NewServer(t, http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+			receiver := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 				var m notify.Message
 				if err := json.NewDecoder(r.Body).Decode(&m); err != nil {
 					t.Error(err)
 				}
 				got = append(got, m.Why)
 			}))
+			defer receiver.Close()
 			rec := record.Begun(&plan.Plan{Channel: "checkout", First: sdk.Blue, Deploy: plan.Deploy{Command: "true"}, Notify: []plan.Notify{{URL: receiver.URL}}}, "", "")
 			for rec.Revision = 1; rec.Step().Kind != tt.step; {
 				rec.State.At++
 			}
-			n := New(recordstore.Client{}, "")
+			n := New(recordstore.Client{Log: slog.Default()}, "")
 			n.open(rec)
 			for range 2 {
 				n.Blocked(rec, timeline.Blocked{Since: time.Now().Add(-tt.waited), Omitted: 3}, tt.wrongVersions)
 			}
 			if n.Close(); strings.Join(got, "|") != tt.want {
-				t.Errorf("%s: got %q, want %q", name, got, tt.want)
+				t.Errorf("got %q, want %q", got, tt.want)
 			}
 		})
 	}
