@@ -10,6 +10,7 @@ import (
 	"runtime/debug"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/cli"
 	"github.com/bluegreen-go/bluegreen/internal/test/leakcheck"
