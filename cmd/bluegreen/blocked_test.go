@@ -52,10 +52,10 @@ func TestStatusHasWhatApplyWaitsFor(t *testing.T) {
 			},
 			[]string{"waits for: gateway/neutral host:104 [boot4] busy"},
 		},
-		"a gate without an answer": {
-			"deploy: {manual: true}\nramp: {steps: [50], hold: 1s}\ngates: [{name: up, command: 'exit 3', patience: 1h}]",
+		"a gate without data": {
+			"deploy: {manual: true}\nramp: {steps: [50], hold: 1s}\ngates: [{name: up, errorLogs: {max: 1}, patience: 1h}]",
 			func(d *testCLI) { d.deployManually(sdk.Blue, "v2"); d.awaitStatus("waits for: gate") },
-			[]string{"waits for: gate up: no "},
+			[]string{"waits for: gate up: no data: no process counts its log records"},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

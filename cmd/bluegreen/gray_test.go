@@ -41,7 +41,7 @@ func TestGrayCommands(t *testing.T) {
 		d.mustRun("activate checkout --release one")
 		d.expectExit("gray set checkout "+rules, exit.Failed, "list staff: no such list")
 		d.expectExit("list put staff "+ids, exit.Usage, "--owner is missing")
-		if got := d.mustRun("list put staff " + ids + " --owner sales --expires 2030-01-01"); got != "list staff, revision 1: 2 ids, sales, until 2030-01-01T00:00:00Z\n" {
+		if got := d.mustRun("list put staff " + ids + " --owner sales --expires 2030-01-01"); got != "list staff, revision 1: 2 ids, sales, until 2030-01-01 00:00:00 UTC\n" {
 			t.Errorf("list put: %s", got)
 		}
 		if got := d.mustRun("list get staff --has bob") + d.mustRun("list get staff --has eve"); got != "true\nfalse\n" {

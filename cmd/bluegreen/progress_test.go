@@ -53,6 +53,7 @@ func TestCommandsSayWhereNoProcessReports(t *testing.T) {
 	const flags = " --nacos nacos:8848 --namespace live-shop --group SHOP"
 	const want = `no process reports to the Nacos at nacos:8848 in the namespace "live-shop" and the group "SHOP"`
 	withCLI(t, func(t *testing.T, d *testCLI) {
+		<-time.After(time.Minute)
 		file := writePlanFile(t, manualPlan)
 		lines := []string{"status checkout", "channel create checkout --services order", "lint", "get checkout", "plan " + file, "apply --dry-run " + file}
 		empty := &testCLI{t: t, backend: store.NewMemory()}

@@ -84,8 +84,12 @@ func (a *Activity) SetDescription(what string) {
 	a.description, a.probe = what, nil
 }
 
-// SetFromEvent begins the activity that follows an event of a store.
+// SetFromEvent begins the activity that follows an event of a store. With a describer, it does nothing: the events of
+// a long wait, such as those of a drain, must not delay its report.
 func (a *Activity) SetFromEvent(e store.Event) {
+	if a == nil || a.hasDescriber() {
+		return
+	}
 	switch e := e.(type) {
 	case store.Waiting:
 		a.setWait(e)
@@ -98,12 +102,15 @@ func (a *Activity) SetFromEvent(e store.Event) {
 	}
 }
 
+func (a *Activity) hasDescriber() bool {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return a.describe != nil
+}
+
 // setWait begins a wait, or updates its blockers. They may change all the time, as in a crash loop, so an
 // update must not delay the next report.
 func (a *Activity) setWait(e store.Waiting) {
-	if a == nil {
-		return
-	}
 	what := fmt.Sprintf("waiting for %s at revision %d; blockers: %d", e.What, e.Revision, len(e.Holds))
 	a.mu.Lock()
 	isNew := a.wait.What != e.What || a.wait.Revision != e.Revision
@@ -220,7 +227,7 @@ func (a *Activity) printProgress() {
 	}
 	if isTerminal {
 		status := strings.TrimSuffix(cmp.Or(details, fmt.Sprintf("… %s (%s)", description, times)), "\n")
-		if len(wait.Holds) > 0 && details == "" {
+		if len(wait.Holds) > 0 {
 			status += "\nwaits for: " + view.OneLine(wait.Holds[0].String())
 		}
 		a.showStatus(LocalTimes(status))

@@ -27,12 +27,15 @@ const (
 
 // waits is what a runner waits for in the present state of its release.
 type waits struct {
-	blockers      []store.Blocker
-	blockedSince  time.Time
-	platform      string
-	platformSince time.Time
-	gates         []timeline.PendingGate
-	gatesSince    time.Time
+	blockers     []store.Blocker
+	blockedSince time.Time
+	// restarts has why the checks of a drain have begun again. Each of its waits may pass meanwhile.
+	restarts       []store.Blocker
+	restartedSince time.Time
+	platform       string
+	platformSince  time.Time
+	gates          []timeline.PendingGate
+	gatesSince     time.Time
 }
 
 // blocked returns the waits that displays show.
@@ -50,17 +53,21 @@ func (w *waits) blocked(now time.Time) (b timeline.Blocked) {
 		b.Platform = record.TruncateReason(w.platform)
 		include(w.platformSince)
 	}
-	if len(w.blockers) == 0 || now.Sub(w.blockedSince) < minStoredWait {
+	blockers, since := w.blockers, w.blockedSince
+	if len(blockers) == 0 || now.Sub(since) < minStoredWait {
+		blockers, since = w.restarts, w.restartedSince
+	}
+	if len(blockers) == 0 || now.Sub(since) < minStoredWait {
 		return b
 	}
-	include(w.blockedSince)
+	include(since)
 	countByKind := map[store.BlockerKind]int{}
-	for _, blocker := range w.blockers {
+	for _, blocker := range blockers {
 		if countByKind[blocker.Kind]++; countByKind[blocker.Kind] <= maxBlockersOfKind {
 			b.Processes = append(b.Processes, fleet.WithDetail(blocker, cleaned(blocker.Message())))
 		}
 	}
-	b.Omitted = len(w.blockers) - len(b.Processes)
+	b.Omitted = len(blockers) - len(b.Processes)
 	return b
 }
 
@@ -96,7 +103,13 @@ func (l *Lease) RecordEvent(e store.Event) {
 	switch e := e.(type) {
 	case store.Waiting:
 		l.setBlockers(e.Holds)
-	case store.Passed, store.Published:
+	case store.Restarted:
+		l.changeWaits(func(w *waits, now time.Time) {
+			w.restarts, w.restartedSince = slices.Clone(e.Why), cmp.Or(w.restartedSince, now)
+		})
+	case store.Certified:
+		l.ClearWaits()
+	case store.Passed: // a publish ends no wait: a drain publishes to ask for fresh reports
 		l.setBlockers(nil)
 	case store.Settling:
 		l.setBlockers(nil)

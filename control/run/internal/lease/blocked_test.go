@@ -41,7 +41,12 @@ func TestOtherProcessesReadWhatTheRunnerWaitsFor(t *testing.T) {
 		if got := read(0, 8); len(got.Lines()) > 0 {
 			t.Errorf("got %q for a later revision, want nothing", got.Lines())
 		}
+		l.RecordEvent(store.Restarted{Why: []store.Blocker{cold}})
 		l.RecordEvent(store.Passed{})
+		if got := read(2*HeartbeatInterval, 7); len(got.Processes) != 1 {
+			t.Errorf("got %q, want the reason for which the drain check has begun again", got.Lines())
+		}
+		l.RecordEvent(store.Certified{})
 		l.RecordGate("up", gate.Answer{Verdict: gate.NoAnswer, Text: "http://a:pw0@gate/pw0"}, true)
 		if got := strings.Join(read(0, 7).Lines(), "; "); got != "gate up: no answer: http://gate/…" {
 			t.Errorf("got %q, want only the gate, without secrets", got)
