@@ -79,7 +79,7 @@ func TestHotfixRollbackAndReports(t *testing.T) {
 		d.expectExit("apply "+hotfix, exit.Refused, "a release is already running")
 		checkContainsAll(t, d.mustRun("plan "+hotfix), "replaces the unfinished release r1, so apply needs --replace\napply --replace would begin\n")
 		otherColor := d.mustRun("plan " + writePlanFile(t, strings.NewReplacer("r1", "r2", "first: blue", "first: green").Replace(shortPlan)))
-		if strings.Contains(otherColor, "refuse") || strings.Index(otherColor, "deploy to blue") > strings.Index(otherColor, "deploy to green") {
+		if strings.Contains(otherColor, "refuse") || strings.Index(otherColor, "drain blue") > strings.Index(otherColor, "drain green") {
 			t.Errorf("got\n%s\nwant no refusal, and the drained colour first", otherColor)
 		}
 		pipeline = d.runInBackground("apply --replace " + hotfix)

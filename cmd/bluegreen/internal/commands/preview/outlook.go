@@ -59,7 +59,7 @@ const refusalPrefix = "apply refuses this plan: "
 
 // isInOutlook reports whether [printOutlook] has printed a risk.
 func isInOutlook(apply *run.BeginPreview, risk foresight.Risk) bool {
-	if apply != nil && apply.Replaces != "" && risk.Code == "release-in-progress" {
+	if text, _ := risk.Messages(); apply != nil && apply.Replaces != "" && text.Code() == "risk.release-in-progress" {
 		return true
 	}
 	return apply != nil && slices.ContainsFunc(slices.Concat(apply.Refusals, apply.Waits), func(o run.Obstacle) bool {
