@@ -60,7 +60,7 @@ RACE := -race -gcflags=gopkg.in/yaml.v3=-race=false -vet=off -p 4 -timeout 40m -
 ONE_THREAD := -cpu 1
 FAKE_TIME = $(GO) list -test -f '{{.ImportPath}} {{.Deps}}' ./... | sed -n 's,^\([^ ]*\)\.test .*testing/synctest.*,\1,p'
 
-SLOWEST := ./internal/test/journey ./control/run ./control/run/internal/record ./control/gate ./mq/rmq
+SLOWEST := ./control/run ./control/run/internal/record ./control/gate ./mq/rmq
 
 # The tests that call tier.Processes, in the folders IN but not in EXCEPT.
 IN ?= .
@@ -78,23 +78,24 @@ help: ## Show this list
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | awk -F':.*## ' '{printf "  make %-14s %s\n", $$1, $$2}'
 
 # The slowest packages start first. The time limit is for tests that hang, not for slow machines.
-# The cache of results would miss changes in the programs of the whole release, hence -count=1.
+# Go caches the results, but cannot see the inputs of a program that a test builds. Such tests are in make processes.
 test: export GOGC ?= 400
-test: bin/gotestsum ## The quick tests and one whole release; needs Go alone
-	bin/gotestsum --format pkgname --format-hide-empty-pkg --hide-summary skipped --jsonfile bin/test.json -- -short -count=1 -vet=off -p 4 -timeout 40m $(SLOWEST) ./...
+test: bin/gotestsum ## The quick tests; needs Go alone. ARGS=-count=1 ignores cached results
+	bin/gotestsum --format pkgname --format-hide-empty-pkg --hide-summary skipped --jsonfile bin/test.json -- -short -vet=off -p 4 -timeout 40m $(ARGS) $(SLOWEST) ./...
 	@echo 'Tests that took over 5 s:'
 	@bin/gotestsum tool slowest --threshold 5s --jsonfile bin/test.json
 
 bin/gotestsum:
 	GOBIN=$(CURDIR)/bin $(GO) install $(GOTESTSUM)
 
+# The tests of the controller read its chart, which is outside their module, hence -count=1.
 race processes: export GORACE := suppressions="$(CURDIR)/tools/race.supp"
 race: ## The quick tests and the controller with the race detector; needs gcc or clang
 	packages=$$($(GO) list ./... | grep -vE '$(UNRACED)') && fake=$$($(FAKE_TIME) | grep -vE '$(UNRACED)') || exit; \
 	$(GO) test $(RACE) $(ONE_THREAD) -short $$fake || failed=1; \
 	$(GO) test $(RACE) -short $$(echo "$$packages" | grep -vxF "$$fake") || failed=1; \
 	$(GO) test $(RACE) $(ONE_THREAD) -run TestNamedStories/good_code ./cmd/bluegreen/internal/stories || failed=1; \
-	$(GO) test -C controller $(RACE) $(ONE_THREAD) ./api/... ./cmd/... ./internal/... || failed=1; \
+	$(GO) test -C controller $(RACE) $(ONE_THREAD) -count=1 ./api/... ./cmd/... ./internal/... || failed=1; \
 	test -z "$$failed"
 
 processes: ## The tests that start programs or wait on the real clock, most with the race detector; IN=./rpc

@@ -12,7 +12,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix: # together: .ci/run all
-        parts: [lint lint_tests, test shop, stories world, race, rpc processes, journeys, releases, servers, kubernetes kubernetes_java frameworks, benchmarks prometheus]
+        parts: [lint lint_tests, test quick_release shop, stories world, race, rpc processes, journeys, releases, servers, kubernetes kubernetes_java frameworks, benchmarks prometheus]
     # .ci/run installs packages of Debian, and the tests of the controller create namespaces.
     container: {image: "golang:1.26-bookworm", options: --privileged --init}
     steps:
@@ -21,7 +21,7 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2.0.5
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: .ci/run ${{ matrix.parts }}
-  macos: # the two commands of the README and the watchdog of deployments, with the make and the shell of the system
+  macos: # the two commands of the README, a release and the watchdog of deployments, with the make and the shell of the system
     runs-on: macos-15
     timeout-minutes: 45
     steps:
@@ -32,7 +32,7 @@ jobs:
       - run: go run ./examples/shop
       - run: make test
         if: ${{ !cancelled() }}
-      - run: make processes IN=./internal/shell
+      - run: make processes IN='./internal/shell ./internal/test/journey'
         if: ${{ !cancelled() }}
   promises:
     runs-on: ubuntu-24.04

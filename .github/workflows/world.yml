@@ -41,6 +41,23 @@ jobs:
       - if: failure()
         uses: actions/upload-artifact@v4.6.2
         with: {name: aim-journals, path: bin/journals}
+  # The figures of trains in docs/verdict.md and docs/performance.md. The rate of the quiet service needs the most runs.
+  trains:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 300
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - {tests: TestTrainAims, trains: 25}
+          - {tests: TestTrainPace/(good|hotfix|catalog|voucher), trains: 40}
+          - {tests: TestTrainPace/wallet, trains: 200}
+    steps:
+      - uses: actions/checkout@v5.0.0
+        with: {persist-credentials: false}
+      - uses: actions/setup-go@v6.0.0
+        with: {go-version: "1.26", check-latest: true}
+      - run: make stories RUN='${{ matrix.tests }}' ARGS='-test.v -trains ${{ matrix.trains }}'
   # With 300 releases, a row without an abort shows a rate below 1 % with 95 % confidence.
   # A row of good code fails if more than 1 % of its releases are aborted.
   false-aborts:

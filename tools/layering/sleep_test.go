@@ -70,7 +70,7 @@ type declaration struct {
 	isTest         bool
 	usesFakeTime   bool
 	isMarked       bool // it calls tier.Processes
-	isSlow         bool // it uses one of slowSelectors, or has an allowed sleep
+	isSlow         bool // it uses one of slowSelectors, builds a program, or has an allowed sleep
 	sleepPositions []token.Pos
 	usedObjects    []types.Object
 }
@@ -182,6 +182,8 @@ func readDeclaration(node ast.Node, info *types.Info) *declaration {
 		switch n := n.(type) {
 		case *ast.Ident:
 			d.usedObjects = append(d.usedObjects, info.Uses[n])
+		case *ast.CallExpr:
+			d.isSlow = d.isSlow || runsUncachedProgram(n)
 		case *ast.SelectStmt:
 			for _, clause := range n.Body.List {
 				if receive, ok := clause.(*ast.CommClause).Comm.(*ast.ExprStmt); ok && len(n.Body.List) > 1 {

@@ -4,14 +4,24 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
+	"go/types"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"testing"
 )
 
 // slowSelectors start processes. A test that asks testing.Short needs the mark too, or no target would run all of it.
 var slowSelectors = []string{"dubbotest.Start", "dubbotest.Spawn", "regsuite.Run", "testing.Short"}
+
+// uncachedProgram matches the arguments that build a program, or run a script by its relative path.
+var uncachedProgram = regexp.MustCompile(`^exec\.Command(Context)?\((.*, )?("go", "(build|install|run|test)"|"\.\.?/)`)
+
+// runsUncachedProgram reports whether a call depends on files that the result cache of go test does not see.
+func runsUncachedProgram(call *ast.CallExpr) bool {
+	return uncachedProgram.MatchString(types.ExprString(call))
+}
 
 // TestSlowTestsAreMarked keeps fleets of processes out of `make test`, and checks that `make processes`
 // finds each test that `make test` skips.
@@ -56,6 +66,9 @@ func findWrongMarks(fset *token.FileSet, files []*ast.File) map[token.Pos]string
 func TestFindWrongMarks(t *testing.T) {
 	const helper = "func start() { dubbotest.Start() }\n"
 	for source, want := range map[string]int{
+		`func TestA() { exec.Command("go", "build", ".") }`:       1,
+		`func TestA() { exec.CommandContext(ctx, "../" + name) }`: 1,
+		`func TestA() { exec.Command("go", "list", ".") }`:        0,
 		"func TestA() {}":                                                  0,
 		helper + "func TestA() { start() }":                                1,
 		helper + "func TestA() { tier.Processes(t); start() }":             0,

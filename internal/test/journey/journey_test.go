@@ -7,12 +7,14 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/internal/test/journey/script"
 	"github.com/bluegreen-go/bluegreen/internal/test/leakcheck"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 )
 
 func TestMain(m *testing.M) { leakcheck.Main(m) }
 
-// TestQuickRelease is the whole release of `make test`: dubbo-go, messages and a job.
+// TestQuickRelease is a whole release that needs Go alone: dubbo-go, messages and a job.
 func TestQuickRelease(t *testing.T) {
+	tier.Processes(t)
 	t.Parallel()
 	chain := chainOf(script.Dubbo, script.Consumer, script.Job)
 	Run(t, Servers{}, []Row{{Name: "released", Chain: chain, Steps: func(j *Journey) { j.release(New, quickPace) }}})

@@ -9,7 +9,6 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/control/run"
 	"github.com/bluegreen-go/bluegreen/internal/test/replay"
-	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 	"github.com/bluegreen-go/bluegreen/internal/test/world"
 )
 
@@ -17,9 +16,7 @@ type knownFault struct {
 	name, story string
 	promise     string                  // the only one that may break
 	missesAim   func(world.Result) bool // replaces promise for an aim that the judge does not know
-	shows       func(*testing.T) bool   // replaces story for a fault of the stories themselves
 	fault       string
-	isSlow      bool // only make soak has the time to show it
 }
 
 // knownFaults has the stories in which the product still breaks a promise. When a fault is mended, its story moves
@@ -50,10 +47,6 @@ var knownFaults = []knownFault{
 		missesAim: func(r world.Result) bool { return r.Record.State.Status != run.Completed },
 		fault:     "attempts to connect to a stopped host count as harm although no request fails, so the operator rolls back",
 	},
-	{
-		name: "mutants need their ordeals", shows: mutantSurvivesWithoutOrdeals, isSlow: true,
-		fault: "random stories may miss a mutant of the response without the ordeal that was written for it",
-	},
 }
 
 // seedsFile has the seed that shows each known fault, by its name. A change of behaviour gives each seed another course.
@@ -68,19 +61,8 @@ const maxKnownFaultRuns = 100
 func TestKnownFaults(t *testing.T) {
 	stored, seeds := readSeeds(t), map[string]uint64{}
 	for _, tt := range knownFaults {
-		if tt.shows == nil {
-			seeds[tt.name] = max(1, stored[tt.name])
-		}
+		seeds[tt.name] = max(1, stored[tt.name])
 		t.Run(tt.name, func(t *testing.T) {
-			if soak.Pick(tt.isSlow, false) {
-				t.Skipf("known fault, which make soak shows: %s", tt.fault)
-			}
-			if tt.shows != nil {
-				if !tt.shows(t) {
-					t.Fatalf("got no sign of the fault %q; if it is mended, remove its row", tt.fault)
-				}
-				t.Skipf("known fault: %s", tt.fault)
-			}
 			seed := tt.findSeed(t, seeds[tt.name])
 			if seeds[tt.name] = seed; seed != stored[tt.name] && replay.IsOn && !*updateFlag {
 				fmt.Printf("the known fault %q needs a new seed; store it with: make stories RUN=TestKnownFaults ARGS=-update\n", tt.name)

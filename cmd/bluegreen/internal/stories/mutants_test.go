@@ -12,6 +12,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 	"github.com/bluegreen-go/bluegreen/internal/test/world"
 )
@@ -107,6 +108,19 @@ func (m mutant) run(t *testing.T, program string, args ...string) ([]byte, error
 	cmd := exec.CommandContext(t.Context(), program, append(args, "-journals", t.TempDir())...)
 	cmd.Env = append(os.Environ(), mutantVariable+"="+m.name, "GOMAXPROCS=1")
 	return cmd.CombinedOutput()
+}
+
+// TestMutantsNeedTheirOrdeals shows a known fault of the stories themselves. Like [TestKnownFaults], it never passes.
+func TestMutantsNeedTheirOrdeals(t *testing.T) {
+	tier.Processes(t)
+	const fault = "random stories may miss a mutant of the response without the ordeal that was written for it"
+	if !soak.On() {
+		t.Skipf("known fault, which make soak shows: %s", fault)
+	}
+	if !mutantSurvivesWithoutOrdeals(t) {
+		t.Fatalf("got no sign of the fault %q; if it is mended, remove this test", fault)
+	}
+	t.Skipf("known fault: %s", fault)
 }
 
 // mutantSurvivesWithoutOrdeals reports whether a mutant passes all other stories of the seeds that have the ordeals.
