@@ -159,8 +159,9 @@ var transitions = []struct {
 	{"blue is not open yet", scene{phase: response.SecondColor, blue: 50, fails: failing(1, 1), mode: response.InResumption{}, moment: response.Working, edit: func(_ *State, o *measure.Observation) { o.Share = shareOfBlue(0) }}, response.Resuming, response.Stay, 50},
 	{"the share is back", scene{phase: response.Ramp, blue: 50, mode: response.InResumption{}}, response.Following, response.Store, -1},
 
-	{"the old code does no worse", scene{phase: response.FullLoad, blue: 90, fails: failing(0.5, 0), mode: newWitness}, response.Experimenting, response.Store, 50},
+	{"the old code does no worse", scene{phase: response.FullLoad, blue: 90, fails: failing(0.5, 0), mode: newWitness, edit: func(_ *State, o *measure.Observation) { o.PublishedAt = o.PublishedAt.Add(-10 * time.Second) }}, response.Experimenting, response.Store, 50},
 	{"the old code does worse", scene{phase: response.FullLoad, blue: 90, fails: failing(0.25, 1), verdict: worse, mode: newWitness}, response.Dismissing, response.Store, 100},
+	{"the old code begins well", scene{phase: response.FullLoad, blue: 90, fails: failing(0.5, 0), mode: newWitness}, response.Witnessing, response.Stay, 90},
 	{"it is too early to tell", scene{phase: response.FullLoad, blue: 90, fails: failing(1, 1), mode: newWitness}, response.Witnessing, response.Stay, 90},
 	{"the new code is convicted", scene{phase: response.FullLoad, blue: 90, fails: failing(1, 0), verdict: worse, mode: newWitness}, response.Witnessing, response.FailGate, 90},
 	{"its share cannot be published", scene{phase: response.FullLoad, blue: 90, mode: newWitness, edit: func(_ *State, o *measure.Observation) { o.HasPublishFailed = true }}, response.Resuming, response.Store, 100},

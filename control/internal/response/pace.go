@@ -24,8 +24,6 @@ const (
 	MinTraffic = 1
 	// secondStartRate is the number of requests a second with which the second colour begins.
 	secondStartRate = 4
-	// witnessGrowth is the factor by which the share of a witness rises.
-	witnessGrowth = 10
 	// wholeShare is 100 % as a [plan.Percent].
 	wholeShare = 10_000
 )

@@ -5,7 +5,6 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/control/internal/finding"
 	"github.com/bluegreen-go/bluegreen/control/internal/message"
-	"github.com/bluegreen-go/bluegreen/control/internal/ramp"
 	"github.com/bluegreen-go/bluegreen/control/internal/stats"
 	"github.com/bluegreen-go/bluegreen/control/plan"
 )
@@ -91,7 +90,8 @@ func (in *Input) beginWitness(harm message.Message) Action {
 	return Action{DeployWitness, Event{Kind: Called, Cause: Unknown, Color: in.second(), Reason: reason}}
 }
 
-// next raises the share of the old code when that does better, or has done no worse for a while.
+// next gives the old code half of the requests when it has done no worse for a while. A good start does not shorten
+// that time, because slowness shows only after the warm-up of a process.
 func (m InWitness) next(d *decider) Action {
 	if a, hasYielded := d.yieldToOperator(); hasYielded || d.IsUnreadable {
 		return a
@@ -107,21 +107,18 @@ func (m InWitness) next(d *decider) Action {
 		}
 	case hasAnswered && d.isProvenWorse():
 		return d.convict(d.Findings.First(finding.Worse).Text)
-	case d.seemsWorse(d.Plan.First):
-		return m.raise(d)
 	case d.held() >= maxSmallShare:
-		return d.experiment(Code, equalLoad, textWitnessNoWorse.New())
+		return d.experiment(Code, equalLoad, d.describeWitness())
 	}
 	return Action{}
 }
 
-// raise multiplies the share of the old code. At equal load, an ordinary experiment follows.
-func (InWitness) raise(d *decider) Action {
-	percent := plan.Percent(witnessGrowth * wholeShare * ramp.PartOf(d.Share, d.second()))
-	if percent >= wholeShare/2 {
-		return d.experiment(Code, equalLoad, textWitnessBetter.New())
+// describeWitness returns the result of old code that has done no worse than the new code.
+func (in *Input) describeWitness() message.Message {
+	if in.seemsWorse(in.Plan.First) {
+		return textWitnessBetter.New()
 	}
-	return d.enter(InWitness{d.newMove(percent.Split(d.second()))}, Event{Kind: Moved, Cause: OldCode, Color: d.second(), Reason: textWitnessBetter.New()})
+	return textWitnessNoWorse.New()
 }
 
 // next lets the runner replace a witness that has lost its share. A halted release deploys nothing.
