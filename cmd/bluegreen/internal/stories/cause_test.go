@@ -10,7 +10,7 @@ import (
 
 func TestReleaseFindsTheCauseOfHarm(t *testing.T) {
 	// One half cannot carry this rush, and both together can. At the rate of smallFleet, both would still refuse 4 % of it
-	// in bursts, and chance would decide the end; TestAims measures how often that aborts good code.
+	// in bursts, and chance would decide the end; TestAims/rush judges that as a rate.
 	const rush = "rate=20 capacity=40 rush:150"
 	for _, tt := range []struct {
 		name, story string

@@ -1,13 +1,14 @@
 package stories
 
 import (
+	"math"
 	"testing"
 
 	"github.com/bluegreen-go/bluegreen/control/foresight"
 	"github.com/bluegreen-go/bluegreen/control/plan"
 )
 
-func TestReleaseEndsWithinTheRangeOfItsForecast(t *testing.T) {
+func TestForecastIsWithinAQuarterOfTheRelease(t *testing.T) {
 	s := parse(t, "services=1 processes=1 rate=40")
 	s.Plan, s.Unattended = "ramp: {startRate: 1, steps: doubling, hold: auto}\n", true
 	r := tell(t, s, 1)
@@ -15,12 +16,12 @@ func TestReleaseEndsWithinTheRangeOfItsForecast(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	f, err := foresight.Look(p, foresight.Estate{Deployment: r.Deployments[0].Until - r.Deployments[0].From, Traffic: map[string]float64{"order": s.Rate}})
+	f, err := foresight.Look(p, foresight.Estate{Traffic: map[string]float64{"order": s.Rate}})
 	if err != nil {
 		t.Fatal(err)
 	}
 	took := r.Moments["completed"]
-	if took < f.AtLeast || took > f.AtMost || took < f.Likely*3/4 {
-		t.Errorf("the release took %s, and the forecast is %s to %s, and at least %s", took, f.Likely, f.AtMost, f.AtLeast)
+	if took < f.AtLeast || took > f.AtMost || math.Abs(f.Likely.Seconds()/took.Seconds()-1) > 0.25 {
+		t.Errorf("the release took %s; want %s to %s, and at most a quarter away from the likely %s", took, f.AtLeast, f.AtMost, f.Likely)
 	}
 }
