@@ -64,6 +64,7 @@ type call struct {
 	route            *route.Call
 	encodedDecisions string // the decisions in the metadata
 	hasBaggage       bool   // the decisions are also in the baggage
+	isStream         bool
 	onAttemptDone    func(balancer.DoneInfo)
 }
 
@@ -95,6 +96,7 @@ func (p *process) callStream(ctx context.Context, desc *grpc.StreamDesc, cc *grp
 	if c == nil {
 		return open(ctx, desc, cc, method, opts...)
 	}
+	c.isStream = true
 	c.route.SetTarget(method, false) // the picker knows more, if the target is in Nacos
 	var once sync.Once
 	end := func(err error) {
@@ -176,6 +178,6 @@ func (p *process) withDecisions(ctx context.Context, c *call, method string, isR
 // countAttempt counts the result of an attempt for the gate health.
 func (c *call) countAttempt(info balancer.DoneInfo) {
 	if info.BytesSent { // otherwise the connection closed after the pick, and grpc-go picks again
-		c.route.AttemptedWith(resultOf(info.Err), info.Err)
+		c.route.AttemptedWith(c.resultOfAttempt(info.Err), info.Err)
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"google.golang.org/grpc/peer"
 
 	"github.com/bluegreen-go/bluegreen/internal/census"
+	"github.com/bluegreen-go/bluegreen/internal/encodable"
 	"github.com/bluegreen-go/bluegreen/internal/healthcheck"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/tracing"
@@ -44,7 +45,7 @@ func (s interceptors) serveUnary(ctx context.Context, req any, info *grpc.UnaryS
 	if info.FullMethod == healthCheckMethod && s.stop.serving.Err() != nil {
 		return notServing(), nil
 	}
-	err = s.handleRequest(ctx, tracing.Operation{Name: info.FullMethod}, func(ctx context.Context) (err error) {
+	err = s.handleRequest(ctx, tracing.Operation{Name: info.FullMethod}, &reply, func(ctx context.Context) (err error) {
 		reply, err = handler(ctx, req)
 		return err
 	})
@@ -53,7 +54,7 @@ func (s interceptors) serveUnary(ctx context.Context, req any, info *grpc.UnaryS
 
 func (s interceptors) serveStream(srv any, stream grpc.ServerStream, info *grpc.StreamServerInfo, handler grpc.StreamHandler) error {
 	s.recordOuterInterceptor(&s.checked.stream)
-	return s.handleRequest(stream.Context(), tracing.Operation{Name: info.FullMethod, IsStream: true}, func(ctx context.Context) error {
+	return s.handleRequest(stream.Context(), tracing.Operation{Name: info.FullMethod, IsStream: true}, new(any), func(ctx context.Context) error {
 		if info.FullMethod == healthWatchMethod {
 			return s.stop.watchHealth(srv, stream, handler)
 		}
@@ -61,8 +62,8 @@ func (s interceptors) serveStream(srv any, stream grpc.ServerStream, info *grpc.
 	})
 }
 
-// handleRequest runs a handler as a request.
-func (s interceptors) handleRequest(ctx context.Context, op tracing.Operation, handler func(context.Context) error) (err error) {
+// handleRequest runs a handler as a request. The handler of a unary call sets *reply.
+func (s interceptors) handleRequest(ctx context.Context, op tracing.Operation, reply *any, handler func(context.Context) error) (err error) {
 	if isThroughHTTP(ctx) {
 		defer s.stop.httpCalls.End()
 		if isClosing := s.stop.httpCalls.Begin(); isClosing {
@@ -79,16 +80,22 @@ func (s interceptors) handleRequest(ctx context.Context, op tracing.Operation, h
 		begin = s.beginOuterRequest
 	}
 	ctx, trail := begin(ctx, op.Name)
-	s.tracer.Handle(trail, op, func() tracing.Result {
+	s.tracer.Handle(trail, op, func() (r tracing.Result) {
 		if s.isOuter && trail != nil {
 			call := &outerCall{Context: ctx, trail: trail}
 			err = handler(call)
-			trail.RecordError(err)
-			return resultForCaller(ctx, err, call.handlerResult())
+			r = resultForCaller(ctx, err, call.handlerResult())
+		} else {
+			err = handler(ctx)
+			r = resultForCaller(ctx, err, handlerResult{Result: resultOf(err), hasEnded: true})
 		}
-		err = handler(ctx)
 		trail.RecordError(err)
-		return resultForCaller(ctx, err, handlerResult{Result: resultOf(err), hasEnded: true})
+		if err == nil && trail.Root() && !r.IsCanceled {
+			refusal := encodable.Check(*reply)
+			trail.RecordError(refusal)
+			r.IsCut = refusal != nil
+		}
+		return r
 	})
 	return err
 }

@@ -101,7 +101,7 @@ func (f *clientFilter) attempt(ctx context.Context, c *route.Call, invoker base.
 	res := f.forward(ctx, invoker, inv)
 	failed := res.Error() != nil
 	if !workaround.HasTrackableStream(res) { // the interceptor counts a stream when it ends
-		c.AttemptedWith(resultOf(res), res.Error())
+		c.AttemptedWith(resultOfAttempt(ctx, res), res.Error())
 	}
 	switch {
 	case failed && retriesInBackground(invoker.GetURL()):

@@ -64,7 +64,15 @@ func (f *providerFilter) Invoke(ctx context.Context, invoker base.Invoker, inv b
 		deadline := deadlineOfDubboCall(invoker.GetURL(), inv)
 		res = invoker.Invoke(call, inv)
 		call.recordError(res)
-		return resultForCaller(res, call.handlerResult(), stateOfCaller(ctx, deadline))
+		caller := stateOfCaller(ctx, deadline)
+		r := resultForCaller(res, call.handlerResult(), caller)
+		r.IsCanceled = caller == callerCanceled
+		if !r.Failed && trail.Root() && caller == callerWaits {
+			refusal := checkReply(res)
+			trail.RecordError(refusal)
+			r.IsCut = refusal != nil
+		}
+		return r
 	})
 	return res
 }

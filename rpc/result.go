@@ -12,6 +12,7 @@ import (
 	"dubbo.apache.org/dubbo-go/v3/protocol/result"
 	triple "dubbo.apache.org/dubbo-go/v3/protocol/triple/triple_protocol"
 
+	"github.com/bluegreen-go/bluegreen/internal/encodable"
 	"github.com/bluegreen-go/bluegreen/internal/outcome"
 	"github.com/bluegreen-go/bluegreen/rpc/internal/workaround"
 	"github.com/bluegreen-go/bluegreen/tracing"
@@ -23,9 +24,6 @@ const (
 	causeRefused    = "refused"
 	causeTimeout    = "deadline_exceeded" // the name of triple's code
 )
-
-// codeCanceled is the result of a call that its caller has cancelled, with the name that gRPC has for it.
-const codeCanceled = "Canceled"
 
 // resultOf returns how a handler or a filter has ended. Every error is a failure. Only the errors of triple have
 // a code.
@@ -48,6 +46,27 @@ func resultOf(res result.Result) tracing.Result {
 		r.Cause = exception.JavaClassName()
 	}
 	return r
+}
+
+// resultOfAttempt returns how an attempt has ended for its caller.
+func resultOfAttempt(ctx context.Context, res result.Result) tracing.Result {
+	r := resultOf(res)
+	if r.Failed && outcome.IsCanceled(ctx) { // the dubbo protocol ignores the context, so its errors are real ones
+		err := res.Error()
+		r.IsCanceled = triple.CodeOf(err) == triple.CodeCanceled || errors.Is(err, context.Canceled) || errors.Is(err, context.Cause(ctx))
+	}
+	return r
+}
+
+// checkReply returns the error with which triple will refuse a protobuf reply. Other replies pass.
+func checkReply(res result.Result) error {
+	if res == nil {
+		return nil
+	}
+	if response, ok := res.Result().(*triple.Response); ok && response != nil {
+		return encodable.Check(response.Msg)
+	}
+	return encodable.Check(res.Result())
 }
 
 // javaException is an error that hessian2 sends with its class.
@@ -106,7 +125,7 @@ func resultForCaller(res result.Result, handler handlerResult, caller callerStat
 	case r.Failed && handler.Cause == outcome.Panic: // a filter may have recovered
 		r.Cause = outcome.Panic
 	case r.Failed && caller == callerCanceled:
-		r = tracing.Result{Code: codeCanceled}
+		r = tracing.Result{Code: outcome.Cancellation}
 	case !r.Failed && !handler.hasEnded && isEmpty: // dubbo-go's limiters answer with neither a value nor an error
 		r = tracing.Result{Failed: true, Cause: causeRefused}
 	}

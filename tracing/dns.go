@@ -11,6 +11,7 @@ import (
 	"strconv"
 
 	"github.com/bluegreen-go/bluegreen/internal/attemptbody"
+	"github.com/bluegreen-go/bluegreen/internal/outcome"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -49,7 +50,7 @@ func (t *transport) sendByDNSName(r *http.Request, name *sdk.DNSName) (res *http
 	if trail.Open(t.tracer.client.Activity()) { // the called process counts the rest of the response
 		defer func() {
 			trail.RecordError(err)
-			trail.closeWith(Result{Failed: isFailedCall(res, err)})
+			trail.closeWith(Result{Failed: isFailedCall(res, err)}, false)
 		}()
 	}
 	trail.RecordCall(name.Service)
@@ -65,6 +66,7 @@ func isFailedCall(res *http.Response, err error) bool {
 func (t *transport) sendToLiveColor(r *http.Request, name *sdk.DNSName, trail *Trail) (*http.Response, error) {
 	rules, caller := t.tracer.client.Rules(), t.tracer.caller()
 	ch, live := rules.ActiveChannel(name.Service), sdk.LiveOf(sdk.Blue, sdk.Green)
+	start := trail.BeginCall(r.Context())
 	var dialErr error
 	for ch != nil && trail != nil {
 		caller.Converged = dialErr != nil && t.tracer.client.HasConverged(ch.Name)
@@ -85,11 +87,11 @@ func (t *transport) sendToLiveColor(r *http.Request, name *sdk.DNSName, trail *T
 		routed, base := t.routeToColor(t.withDecisions(r, trail), name, d.Color)
 		t.renewConnections(ch)
 		res, isEmpty, err := connectWithRetries(base, routed)
-		status := 0
+		result := Result{Failed: isFailedCall(res, err), IsCanceled: err != nil && outcome.IsCanceled(r.Context())}
 		if res != nil {
-			status = res.StatusCode
+			result.Code = outcome.StatusCode(res.StatusCode)
 		}
-		if trail.CountAttempt(r.Context(), d, name.Service, resultOfAttempt(isFailedCall(res, err), status), err); !isEmpty {
+		if trail.EndAttempt(r.Context(), &start, d, name.Service, result, err); !isEmpty {
 			return res, err
 		}
 		live, dialErr = live&^sdk.LiveOf(d.Color), err

@@ -78,23 +78,32 @@ func recordErrorBody[Text string | []byte](r *response, body Text) {
 // CountAttempt counts one attempt of a call to a service, by the channel and colour of d. So the gate health and
 // the brake see a service that hangs or crashes, and reports nothing. err may be nil. Adapters call it.
 func (t *Trail) CountAttempt(ctx context.Context, d sdk.Decision, service string, result Result, err error) {
+	t.countAttempt(ctx, d, service, result, err, true)
+}
+
+// countAttempt uses isBlamed only for a cancelled attempt.
+func (t *Trail) countAttempt(ctx context.Context, d sdk.Decision, service string, result Result, err error, isBlamed bool) {
 	if t == nil || d.Color == sdk.Neutral || t.isTester() {
 		return
 	}
-	t.counters.outcomes.LostColors.Count(service, outcome.Color(d.Color), result.Failed)
+	if !result.IsCanceled || isBlamed {
+		t.counters.outcomes.LostColors.Count(service, outcome.Color(d.Color), result.Failed || result.IsCanceled)
+	}
 	counts := t.counters.outcomes.Channel(d.Channel)
 	if counts == nil {
 		return
 	}
 	r := outcome.Request{Key: outcome.Key{Kind: outcome.Attempt, Color: outcome.Color(d.Color), Name: service}, Seed: uint32(t.seed), HasFailed: result.Failed}
-	if result.IsOuter && counts.IsMember() { // any other process counts both colours, and so both alike
-		r.Kind = r.Kind.Outer()
-	}
-	if result.Failed {
+	r.Kind = result.kindIn(counts, outcome.Attempt)
+	if result.Failed || result.IsCanceled {
 		t.RecordTrace(ctx)
 		r.Code, r.Cause, r.Err, r.Trace = result.Code, result.Cause, err, t.knownTrace()
 	}
-	counts.CountAttempt(&r)
+	if result.IsCanceled {
+		counts.CountCanceledAttempt(&r, isBlamed)
+	} else {
+		counts.CountAttempt(&r)
+	}
 }
 
 // resultOfAttempt returns the result of an HTTP call. status is 0 without a response.

@@ -36,6 +36,12 @@ type Result struct {
 	IsOuter bool
 	// IsRetry marks a later attempt of a message. The gate health judges only the first one.
 	IsRetry bool
+	// IsCanceled means that the client has left before it had the whole answer. Where the request has entered, the
+	// gate health compares such requests separately from the failures. It is ignored for a stream.
+	IsCanceled bool
+	// IsCut means that the server could not send its whole answer to a client that waited. The request then counts
+	// as failed; the gate health compares that only if the SDKs of both colours report it. It is ignored for a stream.
+	IsCut bool
 }
 
 // Handle runs the handler of a request, a message or a run of a job. All adapters use it. trail comes
@@ -61,7 +67,7 @@ func (t *Tracer) Handle(trail *Trail, op Operation, handler func() Result) {
 	}
 	trail.SetOperation(op.Kind, op.Name)
 	result := Result{Failed: true, Cause: outcome.Panic} // stays if the handler panics
-	defer func() { trail.closeWith(result) }()
+	defer func() { trail.closeWith(result, op.IsStream) }()
 	result = handler()
 }
 
@@ -78,8 +84,23 @@ func (t *Tracer) Reattach(ctx context.Context, trail *Trail) context.Context {
 	return ctx
 }
 
-// closeWith ends the request of a handler.
-func (t *Trail) closeWith(result Result) {
-	t.setResult(result)
-	t.Close()
+// closeWith ends a request. It decides for all adapters what a result means.
+func (t *Trail) closeWith(r Result, isStream bool) {
+	if t == nil {
+		return
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if !t.hasEnded && t.activity != nil {
+		t.hasClientLeft = r.IsCanceled
+		r.Failed = r.Failed || t.hasFailed
+		r.IsCanceled = r.IsCanceled && t.isRoot && !isStream // elsewhere, the caller knows why it has left
+		r.IsCut = r.IsCut && !r.Failed && !isStream
+		if r.IsCut {
+			r.Failed, r.Code, r.Cause = true, "", outcome.Incomplete
+		}
+		t.countOutcome(&r)
+	}
+	t.hasEnded = true
+	t.finishIfIdle()
 }

@@ -63,7 +63,8 @@ func WithLegacyHeader(names ...string) MiddlewareOption {
 
 // Middleware returns a function that wraps the HTTP handlers of a service. It decides each
 // request at its root by the attributes of the request, and counts it as in flight while the
-// handler runs. A request counts as failed if its response has a 5xx status or its handler panics.
+// handler runs. A request counts as failed if its response has a 5xx status, if its handler panics, or if the
+// server cannot send the whole response. A client that leaves before the answer counts separately.
 // Health checks and scrapes do not count; the variable BLUE_GREEN_HEALTH_CHECKS names more of them.
 // Only options change responses. [sdk.Client.Shutdown] waits for connections that handlers
 // have taken over, such as WebSockets.
@@ -170,12 +171,12 @@ func (h *handler) serveClient(w http.ResponseWriter, r *http.Request) {
 func (h *handler) serve(w http.ResponseWriter, original, r *http.Request, trail *Trail, triesOtherColor bool) {
 	defer connectCopy(original, r).finish(w)
 	h.tracer.counters.outcomes.ReceivedRequests.Add(1)
-	isRecorded := trail.claimResponse(w)
+	isRecorded := trail.claimResponse(w, r)
 	if isRecorded {
 		w = trail.response.withInterfaces()
 	}
 	w = h.tracer.trackUpgrade(w, r)
-	isCutOff := false
+	isCutOff, method := false, r.Method // the handler may change the request
 	h.tracer.Handle(trail, Operation{Path: r.URL.Path, IsStream: isWebSocket(r)}, func() Result {
 		defer trail.setRouteFromPattern(r)
 		isBad := true // stays if the handler panics
@@ -190,10 +191,13 @@ func (h *handler) serve(w http.ResponseWriter, original, r *http.Request, trail 
 			h.next.ServeHTTP(w, r)
 		}
 		isBad = isRecorded && trail.response.status >= http.StatusBadRequest
-		if !isRecorded {
+		switch {
+		case !isRecorded:
 			return Result{}
+		case isCutOff:
+			return resultOfStatus(trail.response.status)
 		}
-		return resultOfStatus(trail.response.status)
+		return trail.response.result(method)
 	})
 	h.tracer.census.CountRoute(r.Pattern)
 	if isCutOff { // outside of Handle, because the handler has not failed

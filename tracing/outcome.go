@@ -74,11 +74,14 @@ func (t *Trail) countAsRunning() {
 
 func (t *Trail) isTester() bool { return outcome.IsTester(uint32(t.seed), t.lane) }
 
+// processStart is the origin of the times in a trail. A duration needs a third of the memory of a time.
+var processStart = time.Now().Add(-1)
+
 // startLatencyTimer starts the clock of a request that is timed. The caller holds t.mu.
 func (t *Trail) startLatencyTimer() {
 	recorder := t.counters.outcomes
 	if t.seed%latencySampleRatio == 0 || recorder.ShouldTime() {
-		t.startedAt = time.Now()
+		t.startedAt = time.Since(processStart)
 	}
 	if t.isTester() {
 		recorder.TesterRequestsInFlight.Add(1)
@@ -86,11 +89,11 @@ func (t *Trail) startLatencyTimer() {
 }
 
 // countOutcome counts a request that has ended. The caller holds t.mu.
-func (t *Trail) countOutcome() {
+func (t *Trail) countOutcome(r *Result) {
 	t.running.End()
 	took, isTester := outcome.Untimed, t.isTester()
-	if !t.startedAt.IsZero() {
-		took = time.Since(t.startedAt)
+	if t.startedAt != 0 {
+		took = time.Since(processStart) - t.startedAt
 	}
 	if isTester {
 		t.counters.outcomes.TesterRequestsInFlight.Add(-1)
@@ -102,22 +105,23 @@ func (t *Trail) countOutcome() {
 			t.activity.Counter(d.Channel).Took(took)
 			t.counters.durations.record(d.Channel, d.Color, took)
 		}
-		if t.hasFailed {
+		if r.Failed {
 			t.activity.Counter(d.Channel).Failed(d.Color)
 		}
 		if counts := t.counters.outcomes.Channel(d.Channel); counts != nil {
-			t.countInChannel(counts, d, took)
+			t.countInChannel(counts, d, r, took)
 		}
 	}
 }
 
 // countInChannel counts a request for the gate health. The request of a tester only marks its operation as tried.
-func (t *Trail) countInChannel(counts *outcome.Channel, d *sdk.Decision, took time.Duration) {
+func (t *Trail) countInChannel(counts *outcome.Channel, d *sdk.Decision, result *Result, took time.Duration) {
 	key, ok := t.outcomeKey(d, counts.IsMember())
 	if !ok {
 		return
 	}
-	r := outcome.Request{Key: key, Seed: uint32(t.seed), HasFailed: t.hasFailed, IsRetry: t.isRetry, Code: t.code, Cause: t.cause, Took: took, Marks: t.marks}
+	r := outcome.Request{Key: key, Seed: uint32(t.seed), HasFailed: result.Failed, IsRetry: result.IsRetry, Code: result.Code, Cause: result.Cause, Took: took, Marks: t.marks}
+	r.Kind = result.kindIn(counts, key.Kind)
 	if r.Trace = t.trace; t.err != nil {
 		r.Err = *t.err
 	}
@@ -127,6 +131,9 @@ func (t *Trail) countInChannel(counts *outcome.Channel, d *sdk.Decision, took ti
 	switch {
 	case !t.isTester():
 		counts.CountRequest(&r)
+		if result.IsCanceled && key.Kind == outcome.Entry {
+			counts.CountLeft(key.Color, r.Seed)
+		}
 	case counts.IsMember() && t.lane == "": // a lane tries other code
 		counts.CountTest(&r)
 	}
@@ -142,8 +149,18 @@ func (t *Trail) outcomeKey(d *sdk.Decision, isMember bool) (k outcome.Key, ok bo
 	case k.Kind == outcome.Call && t.isRoot:
 		k.Kind = outcome.Entry
 	}
-	if t.isOuter {
-		k.Kind = k.Kind.Outer()
-	}
 	return k, t.reportsFailure
+}
+
+// kindIn returns the kind under which a result counts. Results that earlier versions do not see have kinds of their own.
+func (r *Result) kindIn(counts *outcome.Channel, base outcome.Kind) outcome.Kind {
+	switch {
+	case !counts.IsMember(): // the process counts both colours, and so both alike
+		return base
+	case r.IsCut:
+		return base.Cut()
+	case r.IsOuter:
+		return base.Outer()
+	}
+	return base
 }

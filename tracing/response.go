@@ -35,11 +35,17 @@ type response struct {
 
 	status, size int // status is 0 until the final header
 	isDropped    bool
+
+	// Only the response of a trail uses these.
+	isHTTP2, isHijacked bool
+	isSending           bool // the server has begun to send
+	fate                fate
+	delivery
 }
 
 // claimResponse makes w the response of the request, and reports whether it did. It does nothing if
 // an outer handler already serves the request.
-func (t *Trail) claimResponse(w http.ResponseWriter) bool {
+func (t *Trail) claimResponse(w http.ResponseWriter, r *http.Request) bool {
 	if t == nil {
 		return false
 	}
@@ -48,7 +54,7 @@ func (t *Trail) claimResponse(w http.ResponseWriter) bool {
 	if t.response.writer != nil || t.activity != nil || t.hasEnded {
 		return false
 	}
-	t.response = response{writer: w, trail: t}
+	t.response = response{writer: w, trail: t, isHTTP2: r.ProtoMajor >= 2, delivery: newDelivery(r.Context())}
 	return true
 }
 
@@ -76,6 +82,7 @@ func (r *response) withInterfaces() http.ResponseWriter {
 func (r *response) begin(status int) bool {
 	if r.status == 0 && status >= http.StatusOK {
 		r.status = status
+		r.readLength()
 		r.isDropped = r.beforeHeader != nil && !r.beforeHeader(status)
 	}
 	return !r.isDropped
@@ -95,6 +102,7 @@ func (r *response) body(n int) io.Writer {
 func (r *response) markStream() {
 	if r.trail != nil {
 		r.trail.isStream.Store(true)
+		r.beginSending()
 	}
 }
 
@@ -111,13 +119,17 @@ func (r *response) WriteHeader(status int) {
 // Write implements [http.ResponseWriter].
 func (r *response) Write(b []byte) (int, error) {
 	recordErrorBody(r, b)
-	return r.body(len(b)).Write(b)
+	n, err := r.body(len(b)).Write(b)
+	r.recordWrite(err)
+	return n, err
 }
 
 // WriteString implements [io.StringWriter].
 func (r *response) WriteString(s string) (int, error) {
 	recordErrorBody(r, s)
-	return io.WriteString(r.body(len(s)), s)
+	n, err := io.WriteString(r.body(len(s)), s)
+	r.recordWrite(err)
+	return n, err
 }
 
 // FlushError implements the interface that [http.ResponseController] uses.
@@ -140,6 +152,7 @@ type hijackingResponse struct{ flushingResponse }
 
 func (r hijackingResponse) Hijack() (net.Conn, *bufio.ReadWriter, error) {
 	conn, buffered, err := http.NewResponseController(r.writer).Hijack()
+	r.isHijacked = r.isHijacked || err == nil
 	if err == nil && r.onHijack != nil {
 		r.onHijack(conn)
 	}
@@ -168,6 +181,7 @@ func (r http1Response) ReadFrom(src io.Reader) (int64, error) {
 	}
 	r.markStream()
 	rest, err := io.Copy(r.body(0), src)
+	r.size += int(rest) // an error may come from either side; the short body shows it
 	return first + rest, err
 }
 

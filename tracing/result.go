@@ -3,7 +3,6 @@ package tracing
 import (
 	"cmp"
 	"net/http"
-	"strconv"
 
 	"github.com/bluegreen-go/bluegreen/internal/census"
 	"github.com/bluegreen-go/bluegreen/internal/outcome"
@@ -68,25 +67,7 @@ func (t *Trail) addMark(kind outcome.MarkKind, name string) {
 	}
 }
 
-func (t *Trail) setResult(r Result) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.hasFailed = t.hasFailed || r.Failed
-	t.code = r.Code
-	t.cause = r.Cause
-	t.isOuter = r.IsOuter
-	t.isRetry = r.IsRetry
-}
-
-// statusCodes has the text of each HTTP status, so that counting allocates nothing.
-var statusCodes = func() (all [600]string) {
-	for status := range all {
-		all[status] = strconv.Itoa(status)
-	}
-	return all
-}()
-
 // resultOfStatus returns the result of an HTTP response. status is 0 if the handler has written nothing.
 func resultOfStatus(status int) Result {
-	return Result{Failed: status >= http.StatusInternalServerError, Code: statusCodes[min(max(status, http.StatusOK), len(statusCodes)-1)]}
+	return Result{Failed: status >= http.StatusInternalServerError, Code: outcome.StatusCode(max(status, http.StatusOK))}
 }

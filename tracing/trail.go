@@ -35,22 +35,21 @@ type Trail struct {
 	mu             sync.Mutex // held by writers only
 	hasEnded       bool
 	hasFailed      bool
-	isRetry        bool
-	isOuter        bool
+	hasClientLeft  bool         // when the request ended
 	reportsFailure bool         // the process handles the request and reports its failure
 	kind           outcome.Kind // see SetOperation
 	hasLocalSpan   bool         // see recordSpan
 	trace          outcome.Trace
 	retainCount    int32
+	calls          callLog
 	operation      string
-	route, code    string
-	cause          string
+	route          string
 	err            *error // see RecordError; a pointer keeps the trail small
 	marks          outcome.MarkSet
 	running        outcome.Running
 	activity       *sdk.Activity // counters of the open trail; nil: the trail is not open
 	strayChannels  []string      // channels in which the request counts as stray
-	startedAt      time.Time     // zero: the request is not timed
+	startedAt      time.Duration // since processStart; 0: the request is not timed
 
 	initialState    trailState // the first state and space for its decisions, to avoid allocations
 	inlineDecisions [maxInlineDecisions]sdk.Decision
@@ -71,7 +70,10 @@ type trailState struct {
 	boxedText atomic.Value // text; see Trail.TextValue
 }
 
-type contextKey struct{}
+type (
+	contextKey        struct{}
+	requestContextKey struct{} // finds the trailContext, which ends when the client leaves
+)
 
 // trailContext is a context with a trail, in one allocation.
 type trailContext struct {
@@ -81,8 +83,11 @@ type trailContext struct {
 
 // Value implements context.Context.
 func (n *trailContext) Value(key any) any {
-	if key == (contextKey{}) {
+	switch key {
+	case contextKey{}:
 		return &n.trail
+	case requestContextKey{}:
+		return n
 	}
 	return n.Context.Value(key)
 }
@@ -228,18 +233,7 @@ func (t *Trail) Fail() {
 
 // Close ends the request. The decisions remain valid, and [Trail.Pin] can still add some. After
 // all holds are released, the trail counts nothing. Further calls do nothing.
-func (t *Trail) Close() {
-	if t == nil {
-		return
-	}
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if !t.hasEnded && t.activity != nil {
-		t.countOutcome()
-	}
-	t.hasEnded = true
-	t.finishIfIdle()
-}
+func (t *Trail) Close() { t.closeWith(Result{}, false) }
 
 // Hold keeps an open trail in flight after Close until release is called. Use it for work that
 // outlives the request and that a restart must not interrupt. If the trail is not open, Hold does

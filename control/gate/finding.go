@@ -34,6 +34,8 @@ type Finding struct {
 	//   - answer: requests that got the status Result
 	//   - outcome: requests whose business outcome Result was not ok
 	//   - calls, sends, reports: answered requests without the service, topic or business outcome Result
+	//   - left: whole requests whose client has left before the whole answer
+	//   - canceled: attempts that their caller has cancelled because the service did not answer
 	//   - unfinished: work that has not ended
 	//   - new: failures of work that the old code has not done
 	//   - unused, untried: nothing; the new code has lost the operation, or has not done a required one
@@ -81,6 +83,8 @@ var formatByMeasure = map[string]string{
 	compare.Calls:      "%[4]s of %[5]s %[1]s did not call %[2]s on %[3]s, %[7]s of %[8]s on %[6]s",
 	compare.Sends:      "%[4]s of %[5]s %[1]s did not send to %[2]s on %[3]s, %[7]s of %[8]s on %[6]s",
 	compare.Reports:    "%[4]s of %[5]s %[1]s did not report %[2]q on %[3]s, %[7]s of %[8]s on %[6]s",
+	compare.Left:       "the clients of %[4]s of %[5]s %[1]s left before the answer on %[3]s, %[7]s of %[8]s on %[6]s",
+	compare.Canceled:   "callers cancelled %[4]s of %[5]s incoming calls before the answer on %[3]s, %[7]s of %[8]s on %[6]s",
 	compare.Unfinished: "%[4]s of %[5]s %[1]s began and did not end on %[3]s, %[7]s of %[8]s on %[6]s",
 	compare.NewWork:    "%[4]s of %[5]s %[1]s failed on %[3]s; %[6]s has none to compare",
 	compare.Unused:     "no %[1]s on %[3]s, %[8]s on %[6]s",

@@ -122,7 +122,7 @@ func (s *loadSum) toLoad() Load {
 		l.Rate = s.requestRate
 	}
 	if s.requestRate > 0 && s.hasFailureCounts {
-		l.Failed = min(1, s.failureRate/s.requestRate)
+		l.Failed = min(1, max(0, s.failureRate)/s.requestRate)
 	}
 	if s.requestRate > 0 && s.hasLogCounts {
 		l.Logged = s.errorLogRate / s.requestRate

@@ -57,6 +57,10 @@ func ReadTraffic(ch *sdk.Channel, reports []sdk.Report, now time.Time) *Traffic 
 				t.add(s, k.Kind, in)
 			}
 		}
+		for in := range fleet.IntervalsOf(aggregate.Key{Service: s.Name, Kind: outcome.Canceled}) { // these calls show as failed
+			in.Interval = &outcome.Interval{From: in.From, To: in.To, Counts: outcome.Counts{Failed: in.Failed}}
+			t.add(s, outcome.Attempt, in)
+		}
 	}
 	t.completeWholeChannel(ch.Services)
 	return t

@@ -34,7 +34,8 @@ type Health struct {
 	// tolerates at least as much as the services that it calls.
 	Services map[string]Tolerance `yaml:"services,omitempty" json:"services,omitempty"`
 	// Expect lists intended differences by the names that the gate gives them, such as "order calls payment"
-	// or "order 404". An operation may follow the service. They stop nothing.
+	// or "order 404". An operation may follow the service. "order left" and "order Canceled" declare that clients and
+	// callers stop waiting more often. Declared differences stop nothing.
 	Expect []string `yaml:"expect,omitempty" json:"expect,omitempty"`
 	// Require lists operations, consumer groups and jobs, such as "order settle". If the new code has not
 	// done one of them, an operator decides before the old code is drained.

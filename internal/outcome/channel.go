@@ -164,7 +164,7 @@ func (c *Channel) collectNewCounts(now time.Time) {
 			s.intervals = mergeOldIntervals(append(s.intervals, Interval{slot, slot + 1, counts}), slot)
 		}
 		c.requestCount.Add(counts.Ended)
-		c.brake.count(k, counts)
+		c.brake.count(k.asCorrection(counts))
 		if c.isPrompt[k.Color] {
 			c.promptCount.Add(counts.Ended)
 		}
@@ -196,9 +196,9 @@ func (c *Channel) Text(now time.Time, pace time.Duration) string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.collectNewCounts(now)
-	h := History{CompleteUntil: now, MaxReportInterval: pace, ReopenedSlot: c.reopenedSlot, CountsOuter: true}
+	h := History{CompleteUntil: now, MaxReportInterval: pace, ReopenedSlot: c.reopenedSlot, CountsOuter: true, CountsDelivery: !c.recorder.OmitsDelivery.Load()}
 	for k, s := range c.streams.Load().byKey {
-		if s.intervals = mergeOldIntervals(s.intervals, SlotOf(now)); len(s.intervals) > 0 {
+		if s.intervals = mergeOldIntervals(s.intervals, SlotOf(now)); len(s.intervals) > 0 && (h.CountsDelivery || !k.Kind.NeedsDelivery()) {
 			h.Streams = append(h.Streams, Stream{k, s.intervals})
 		}
 	}

@@ -41,6 +41,22 @@ const (
 	outerEntry
 	outerAttempt
 
+	// The cut kinds count answers that the server could not send whole. They always count as failed. Earlier
+	// versions take them for successes, and earlier readers skip these kinds.
+	cutCall
+	cutEntry
+	cutAttempt
+
+	// The last kinds mark requests that another kind has counted too, as earlier versions do. So earlier readers
+	// lose nothing. They always count as failed.
+
+	// Left is an [Entry] whose client has left before the whole answer. It has no name.
+	Left
+	// Canceled is an [Attempt] that its caller has cancelled, and that counts against the called service.
+	Canceled
+	// Retracted is an [Attempt] that has counted as failed only because its caller has cancelled it.
+	Retracted
+
 	kindCount
 )
 
@@ -58,21 +74,54 @@ func (k Kind) Outer() Kind {
 	return k
 }
 
-// Base reverses [Kind.Outer].
+// Cut is like [Kind.Outer] for answers that the server could not send whole.
+func (k Kind) Cut() Kind {
+	switch k.Base() {
+	case Call:
+		return cutCall
+	case Entry:
+		return cutEntry
+	case Attempt:
+		return cutAttempt
+	}
+	return k
+}
+
+// Base reverses [Kind.Outer] and [Kind.Cut].
 func (k Kind) Base() Kind {
 	switch k {
-	case outerCall:
+	case outerCall, cutCall:
 		return Call
-	case outerEntry:
+	case outerEntry, cutEntry:
 		return Entry
-	case outerAttempt:
+	case outerAttempt, cutAttempt:
 		return Attempt
 	}
 	return k
 }
 
 // IsOuter reports whether k counts outer results.
-func (k Kind) IsOuter() bool { return k != k.Base() }
+func (k Kind) IsOuter() bool { return outerCall <= k && k <= outerAttempt }
+
+// IsCut reports whether k counts answers that the server could not send whole.
+func (k Kind) IsCut() bool { return cutCall <= k && k <= cutAttempt }
+
+// NeedsDelivery reports whether only a process with [History.CountsDelivery] counts k.
+func (k Kind) NeedsDelivery() bool { return k >= cutCall }
+
+// Among returns the kind of the requests among which those of k are the bad ones. It returns k if that counts
+// good requests too.
+func (k Kind) Among() Kind {
+	switch {
+	case k == Left:
+		return Entry
+	case k == Canceled, k == Retracted:
+		return Attempt
+	case k.IsCut():
+		return k.Base()
+	}
+	return k
+}
 
 // Color has the values of sdk.Color.
 type Color = uint8
@@ -129,7 +178,9 @@ type History struct {
 	IsBrief bool
 	// CountsOuter means that the process counts the outer kinds and [FailedAs]. Earlier versions count neither.
 	CountsOuter bool
-	Streams     []Stream
+	// CountsDelivery means that the process counts the cut kinds, [Left], [Canceled] and [Retracted].
+	CountsDelivery bool
+	Streams        []Stream
 }
 
 // minIntervalAgeFactor is the least age of an interval, as a multiple of its length.

@@ -24,9 +24,10 @@ const formatVersion = 1
 
 // An empty stream of one of these kinds sets a flag of the history. Earlier readers skip it.
 const (
-	outerFlag Kind = 125
-	cutFlag   Kind = 126
-	briefFlag Kind = 127
+	deliveryFlag Kind = 124
+	outerFlag    Kind = 125
+	cutFlag      Kind = 126
+	briefFlag    Kind = 127
 )
 
 const (
@@ -51,6 +52,9 @@ func (h History) Text() string {
 	}
 	if h.CountsOuter {
 		put(int64(outerFlag), 0, 0, 0)
+	}
+	if h.CountsDelivery {
+		put(int64(deliveryFlag), 0, 0, 0)
 	}
 	for _, s := range h.Streams {
 		name := s.Name[:min(len(s.Name), maxNameBytes)]
@@ -108,6 +112,8 @@ func Parse(text string) (History, error) {
 		switch s := r.readStream(); {
 		case s.Kind < kindCount:
 			h.Streams = append(h.Streams, s)
+		case s.Kind == deliveryFlag:
+			h.CountsDelivery = true
 		case s.Kind == outerFlag:
 			h.CountsOuter = true
 		case s.Kind == cutFlag:

@@ -71,16 +71,18 @@ func (k Key) withoutMethod() Key {
 }
 
 // newest returns the last slots up to the last request of each kind and colour. So a colour that has lost
-// its share still shows how it has worked.
+// its share still shows how it has worked. A kind with only bad requests gets the slots of [Kind.Among]: without
+// those requests, an old interval would look as if all had been bad.
 func (h History) newest(span Slot) History {
 	var end [kindCount][colorCount]Slot
 	for _, s := range h.Streams {
-		end[s.Kind][s.Color] = max(end[s.Kind][s.Color], s.Intervals[len(s.Intervals)-1].To)
+		last := &end[s.Kind.Among()][s.Color]
+		*last = max(*last, s.Intervals[len(s.Intervals)-1].To)
 	}
 	all := h.Streams
 	h.Streams = make([]Stream, 0, len(all))
 	for _, s := range all {
-		older := s.countIntervalsUntil(end[s.Kind][s.Color] - span)
+		older := s.countIntervalsUntil(end[s.Kind.Among()][s.Color] - span)
 		if h.IsCut = h.IsCut || older > 0; older < len(s.Intervals) {
 			h.Streams = append(h.Streams, Stream{s.Key, s.Intervals[older:]})
 		}
@@ -104,12 +106,12 @@ func (h *History) Extend(earlier History) {
 	}
 	var start [kindCount][colorCount]Slot
 	for _, s := range h.Streams {
-		if first := &start[s.Kind][s.Color]; len(s.Intervals) > 0 && (*first == 0 || s.Intervals[0].From < *first) {
+		if first := &start[s.Kind.Among()][s.Color]; len(s.Intervals) > 0 && (*first == 0 || s.Intervals[0].From < *first) {
 			*first = s.Intervals[0].From
 		}
 	}
 	for _, s := range earlier.Streams {
-		older := s.Intervals[:s.countIntervalsUntil(start[s.Kind][s.Color])]
+		older := s.Intervals[:s.countIntervalsUntil(start[s.Kind.Among()][s.Color])]
 		if len(older) == 0 || earlier.ReopenedSlot[s.Color] != h.ReopenedSlot[s.Color] {
 			continue
 		}

@@ -3,9 +3,9 @@ package pick
 import (
 	"context"
 	"net/http"
-	"strconv"
 
 	"github.com/bluegreen-go/bluegreen/internal/attemptbody"
+	"github.com/bluegreen-go/bluegreen/internal/outcome"
 	"github.com/bluegreen-go/bluegreen/registry"
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
@@ -20,12 +20,11 @@ func isFailure(res *http.Response, err error) bool {
 	return err != nil || res.StatusCode >= http.StatusInternalServerError
 }
 
-func resultOfAttempt(res *http.Response, err error) tracing.Result {
-	result := tracing.Result{Failed: isFailure(res, err)}
-	if result.Failed && err == nil {
-		result.Code = strconv.Itoa(res.StatusCode)
+func resultOfAttempt(ctx context.Context, res *http.Response, err error) tracing.Result {
+	if err != nil { // it may be any cause of the cancellation, such as the error of an errgroup
+		return tracing.Result{Failed: true, IsCanceled: outcome.IsCanceled(ctx)}
 	}
-	return result
+	return tracing.Result{Failed: isFailure(res, nil), Code: outcome.StatusCode(res.StatusCode)}
 }
 
 // send sends a request to the first instance that accepts a connection.
@@ -39,7 +38,7 @@ func (t *transport) send(ctx context.Context, call *Call, r *http.Request) (*htt
 		}
 		res, isUnsent, sendErr := attemptbody.Send(t.next, attempt)
 		if call.call != nil {
-			call.call.AttemptedWith(resultOfAttempt(res, sendErr), sendErr)
+			call.call.AttemptedWith(resultOfAttempt(ctx, res, sendErr), sendErr)
 		}
 		if err = sendErr; !isUnsent {
 			return res, err

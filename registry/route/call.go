@@ -60,7 +60,8 @@ type Call struct {
 	ctx                        context.Context // of the request; crossings are recorded in its span
 	tracer                     *tracing.Tracer
 	trail                      *tracing.Trail
-	rules                      *sdk.Rules // one snapshot for all attempts
+	start                      tracing.CallStart // the lock of the trail guards it
+	rules                      *sdk.Rules        // one snapshot for all attempts
 	lostColors                 *outcome.LostColors
 	ownsTrail                  bool   // the call has opened the trail: it is itself a request
 	endStandaloneInFlightCount func() // ends the count of a call that began after its request had ended; nil otherwise
@@ -83,6 +84,7 @@ type Call struct {
 func (s *Starter) Start(ctx context.Context, tracer *tracing.Tracer, trail *tracing.Trail) *Call {
 	c := s.allocate()
 	c.ctx, c.tracer, c.trail, c.lostColors = ctx, tracer, trail, s.lostColorsOf(tracer)
+	c.start = trail.BeginCall(ctx)
 	activity := tracer.Client().Activity()
 	if c.ownsTrail = trail.Open(activity); !c.ownsTrail && trail.Ended() {
 		c.endStandaloneInFlightCount = countDecisions(activity, trail.Decisions())
@@ -93,13 +95,16 @@ func (s *Starter) Start(ctx context.Context, tracer *tracing.Tracer, trail *trac
 
 // Attempted counts the result of one attempt for the service and colour that it went to. So a failure
 // counts even if a retry hides it, or if the instance hangs and reports nothing.
-func (c *Call) Attempted(hasFailed bool) { c.AttemptedWith(tracing.Result{Failed: hasFailed}, nil) }
+// An attempt that has failed after the call was cancelled follows the rule of [tracing.Trail.EndAttempt].
+func (c *Call) Attempted(hasFailed bool) {
+	c.AttemptedWith(tracing.Result{Failed: hasFailed, IsCanceled: hasFailed && outcome.IsCanceled(c.ctx)}, nil)
+}
 
 // AttemptedWith is like [Call.Attempted], with the status and the error for the log. err may be nil.
 func (c *Call) AttemptedWith(result tracing.Result, err error) {
 	d, service := c.Decided()
 	c.isProbe.CompareAndSwap(true, false) // a retry uses the other colour
-	c.trail.CountAttempt(c.ctx, d, service, result, err)
+	c.trail.EndAttempt(c.ctx, &c.start, d, service, result, err)
 	if c.ownsTrail && result.Failed {
 		c.trail.RecordError(err)
 	}

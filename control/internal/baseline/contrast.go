@@ -55,9 +55,10 @@ func (c Counts) Contrast(color sdk.Color, after, publishedAt time.Time, subjects
 
 // countSharedSlots counts the bad requests of both colours, in the slots in which both have had requests.
 func (s *series) countSharedSlots(color sdk.Color, first outcome.Slot, limit time.Duration) (ownSum, otherSum stats.Counts) {
-	for slot, counts := range s.bySlot(color, !s.lacksOuter) {
+	others := s.bySlot(color.Other(), s.counting())
+	for slot, counts := range s.bySlot(color, s.counting()) {
 		own := countBad(counts, limit)
-		other := countBad(s.bySlot(color.Other(), !s.lacksOuter)[slot], limit)
+		other := countBad(others[slot], limit)
 		if slot >= first && min(own.Total, other.Total) > 0 {
 			ownSum = ownSum.Plus(own)
 			otherSum = otherSum.Plus(other)

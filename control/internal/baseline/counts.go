@@ -41,6 +41,7 @@ type Counts struct {
 	calls  counts.Calls
 	// entries has all reported intervals of whole requests. They are complete before the slot completeUntil.
 	entries       []outcome.Interval
+	left          []outcome.Interval // the entries whose clients have left
 	completeUntil outcome.Slot
 	firstSlot     outcome.Slot // of all reports; the counting may have begun within it
 	// reportedTraffic is the rate of the busiest service by [sdk.Report.Traffic], which may be old.
@@ -57,7 +58,12 @@ type series struct {
 	all          slotCounts
 	withoutOuter slotCounts // the requests that all versions count, see [outcome.Kind.Outer]
 	lacksOuter   bool       // a process has an earlier SDK, so all is incomplete
-	rate         float64    // requests a second on both colours
+	// These have no requests, and only change the failures above: by cut answers and retracted cancellations, and
+	// by the cancellations that count against the service.
+	corrections, canceled slotCounts
+	left                  slotCounts // of whole requests
+	lacksDelivery         bool       // a process has an earlier SDK, so the last three are incomplete
+	rate                  float64    // requests a second on both colours
 
 	byOperation sdk.PerColor[map[string]timing]
 	queues      queues // of messages
@@ -75,12 +81,58 @@ func (s slotCounts) add(color sdk.Color, in *outcome.Interval) {
 	s[color][in.From] = sum
 }
 
-// bySlot returns the requests of a colour, with or without the outer results.
-func (s *series) bySlot(color sdk.Color, hasOuter bool) map[outcome.Slot]outcome.Counts {
-	if hasOuter {
-		return s.all[color]
+// counting says which results a comparison includes. Both of its sides must have counted them.
+type counting struct {
+	hasOuter, hasDelivery bool
+	excusesCanceled       bool // the plan intends cancelled calls
+}
+
+// counting returns what all present processes count.
+func (s *series) counting() counting {
+	return counting{hasOuter: !s.lacksOuter, hasDelivery: !s.lacksDelivery}
+}
+
+// bySlot returns the requests of a colour. The caller must not change them.
+func (s *series) bySlot(color sdk.Color, c counting) map[outcome.Slot]outcome.Counts {
+	all := s.withoutOuter[color]
+	if c.hasOuter {
+		all = s.all[color]
 	}
-	return s.withoutOuter[color]
+	if !c.hasDelivery || len(s.corrections[color])+len(s.canceled[color]) == 0 {
+		return all
+	}
+	corrected := make(map[outcome.Slot]outcome.Counts, len(all))
+	for slot, counts := range all {
+		counts.Failed += s.corrections[color][slot].Failed
+		if !c.excusesCanceled {
+			counts.Failed += s.canceled[color][slot].Failed
+		}
+		counts.Clamp()
+		corrected[slot] = counts
+	}
+	return corrected
+}
+
+// add adds an interval of a stream. For a correction, k is the kind from before [outcome.Stream.AsCorrection].
+func (s *series) add(k outcome.Kind, color sdk.Color, in outcome.Interval) {
+	switch {
+	case k == outcome.Left:
+		s.left.add(color, &in)
+		return
+	case k == outcome.Canceled:
+		s.canceled.add(color, &in)
+		return
+	case k == outcome.Retracted:
+		s.corrections.add(color, &in)
+		return
+	case k.IsCut():
+		s.corrections.add(color, &outcome.Interval{From: in.From, Counts: outcome.Counts{Failed: in.Failed}})
+		in.Failed = 0
+	}
+	s.all.add(color, &in)
+	if !k.IsOuter() {
+		s.withoutOuter.add(color, &in)
+	}
 }
 
 // windowSlots is the number of slots that count as the present. Intervals of this age are one slot long.
@@ -111,6 +163,8 @@ func Sum(ch *sdk.Channel, table counts.Table, now time.Time) Counts {
 			}
 			if s.Kind.Base() == outcome.Entry {
 				c.entries = append(c.entries, s.Intervals...)
+			} else if s.Kind == outcome.Left {
+				c.left = append(c.left, s.Intervals...)
 			}
 		}
 	}
@@ -139,7 +193,8 @@ func (c *Counts) addProcess(ch *sdk.Channel, id *sdk.Identity, h *outcome.Histor
 	rateFrom := max(from, min(firstSlot+1, outcome.SlotOf(h.CompleteUntil)-1), firstSlot)
 	seconds := max(h.CompleteUntil.Sub(rateFrom.Time()), outcome.SlotLength).Seconds()
 	for _, stream := range h.Streams {
-		if stream.Kind.Base() == outcome.Attempt {
+		kind := stream.Kind
+		if stream = stream.AsCorrection(); stream.Kind.Base() == outcome.Attempt {
 			c.calls.Add(id.Service, stream.Name)
 		}
 		for _, subject := range subjectsOf(ch, id, stream.Key) {
@@ -148,17 +203,15 @@ func (c *Counts) addProcess(ch *sdk.Channel, id *sdk.Identity, h *outcome.Histor
 					continue
 				}
 				s := c.seriesOf(subject)
-				if in.From >= rateFrom {
+				if in.From >= rateFrom && kind != outcome.Left {
 					s.rate += float64(in.Ended) / seconds
 					if subject.Of == messages {
 						s.queues.addCalls(id.Color, outcome.InAnyGroup(stream.Name), float64(in.Ended)/seconds)
 					}
 				}
 				s.lacksOuter = s.lacksOuter || !h.CountsOuter
-				s.all.add(sdk.Color(stream.Color), &in)
-				if !stream.Kind.IsOuter() {
-					s.withoutOuter.add(sdk.Color(stream.Color), &in)
-				}
+				s.lacksDelivery = s.lacksDelivery || !h.CountsDelivery
+				s.add(kind, sdk.Color(stream.Color), in)
 			}
 		}
 	}
@@ -166,7 +219,7 @@ func (c *Counts) addProcess(ch *sdk.Channel, id *sdk.Identity, h *outcome.Histor
 
 func (c *Counts) seriesOf(subject Subject) *series {
 	if c.series[subject] == nil {
-		s := &series{all: slotCounts{}, withoutOuter: slotCounts{}}
+		s := &series{all: slotCounts{}, withoutOuter: slotCounts{}, corrections: slotCounts{}, canceled: slotCounts{}, left: slotCounts{}}
 		s.byOperation.Blue = map[string]timing{}
 		s.byOperation.Green = map[string]timing{}
 		s.queues = newQueues()
@@ -184,6 +237,8 @@ func subjectsOf(ch *sdk.Channel, id *sdk.Identity, k outcome.Key) (all []Subject
 	switch k.Kind.Base() {
 	case outcome.Entry:
 		own, all = Subject{id.Service, requests}, []Subject{wholeRequests}
+	case outcome.Left:
+		return []Subject{wholeRequests}
 	case outcome.Call:
 		own = Subject{id.Service, requests}
 	case outcome.Message:

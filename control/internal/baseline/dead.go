@@ -26,7 +26,7 @@ func (c Counts) findUnserved(color sdk.Color, with Sample, settings *plan.Health
 	if entries == nil || whole.Rate == 0 {
 		return nil
 	}
-	bySlot := entries.bySlot(color, whole.HasOuter)
+	bySlot := entries.bySlot(color, whole.counting())
 	unserved := slices.DeleteFunc(slices.Clone(with), func(l Level) bool {
 		if l.Of == messages || !c.isExpected(l.Service, color) {
 			return true

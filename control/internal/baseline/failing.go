@@ -26,6 +26,7 @@ func (s Sample) WithoutOutage(later Sample) Sample {
 		if l.isFailing() && hasRecovered {
 			s[i].Ended = o.Ended
 			s[i].Failed = o.Failed
+			s[i].Left = o.Left
 		}
 	}
 	return s

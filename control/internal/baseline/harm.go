@@ -64,7 +64,9 @@ func (c Counts) Compare(color sdk.Color, with Sample, settings *plan.Health) *Ha
 			continue
 		}
 		t, h := Loosen(settings.ToleranceOf(usual.Service)), Harm{Usual: usual, Color: color, Rate: s.rate}
-		bySlot := s.bySlot(color, usual.HasOuter)
+		counted := usual.counting()
+		counted.excusesCanceled = c.intendsLeaving(settings, usual.Service)
+		bySlot := s.bySlot(color, counted)
 		found = append(found, h.find(bySlot, toleratedFailures(usual, t)))
 		found = append(found, s.queues.findDelays(h, c.now)...)
 		if usual.P90 > 0 && !s.isExplainedByMix(color, usual, t) {

@@ -26,8 +26,8 @@ func (s Sample) Recount(c Counts, after, until time.Time) Sample {
 		if series == nil {
 			continue
 		}
-		blue := countFailures(series.bySlot(sdk.Blue, l.HasOuter), after, until)
-		green := countFailures(series.bySlot(sdk.Green, l.HasOuter), after, until)
+		blue := countFailures(series.bySlot(sdk.Blue, l.counting()), after, until)
+		green := countFailures(series.bySlot(sdk.Green, l.counting()), after, until)
 		if both := blue.Plus(green); both.Total >= l.Ended {
 			l.Ended, l.Failed = both.Total, both.Bad
 			l.WorseHalf = math.Round(100*worseRate(blue, green)) / 100

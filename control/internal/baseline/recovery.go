@@ -14,8 +14,9 @@ import (
 type Recovery struct {
 	Subject `yaml:",inline"`
 
-	Limit    time.Duration `yaml:"limit,omitempty"` // see [Harm]
-	HasOuter bool          `yaml:"outer,omitempty"`
+	Limit       time.Duration `yaml:"limit,omitempty"` // see [Harm]
+	HasOuter    bool          `yaml:"outer,omitempty"`
+	HasDelivery bool          `yaml:"delivery,omitempty"`
 	// The part of bad work is at least Harmed while the harm lasts, and at most Usual after it.
 	Harmed float64 `yaml:"harmed,omitempty"`
 	Usual  float64 `yaml:"usual,omitempty"`
@@ -37,7 +38,7 @@ const (
 
 // Recovery returns a test of the work that follows the harm.
 func (c Counts) Recovery(h *Harm) Recovery {
-	r := Recovery{Subject: h.Usual.Subject, Limit: h.Limit, HasOuter: h.Usual.HasOuter, Until: c.completeUntil}
+	r := Recovery{Subject: h.Usual.Subject, Limit: h.Limit, HasOuter: h.Usual.HasOuter, HasDelivery: h.Usual.HasDelivery, Until: c.completeUntil}
 	if h.isAtEntry {
 		r.Subject = wholeRequests
 	}
@@ -72,7 +73,7 @@ func (r Recovery) Add(c Counts, color sdk.Color) Recovery {
 	for r.Until = max(r.Until, c.completeUntil-windowSlots); r.Until < c.completeUntil; r.Until++ {
 		var work stats.Counts
 		for _, color := range colors {
-			work = work.Plus(countBad(s.bySlot(color, r.HasOuter)[r.Until], r.Limit))
+			work = work.Plus(countBad(s.bySlot(color, counting{hasOuter: r.HasOuter, hasDelivery: r.HasDelivery})[r.Until], r.Limit))
 		}
 		r.Evidence = max(0, min(r.Evidence, recoveryEvidence)+float64(work.Bad)*perBad+float64(work.Total-work.Bad)*perGood)
 	}

@@ -33,11 +33,17 @@ type Level struct {
 	// HasOuter means that the level includes late answers and the requests that middleware has ended. Earlier
 	// versions of the SDK do not count them. Only such a level is compared with these requests.
 	HasOuter bool `yaml:"outer,omitempty"`
+	// HasDelivery is like HasOuter for cut answers, cancelled calls and Left.
+	HasDelivery bool `yaml:"delivery,omitempty"`
+	// Left is the part of Ended whose clients have left before the answer. Only whole requests have it.
+	Left int64 `yaml:"left,omitempty"`
 	// Topics belongs to a level of messages. It is nil if a process has an earlier SDK, which reports no progress.
 	Topics Topics `yaml:"topics,omitempty"`
 	// Jobs belongs to a level of runs, which has no other figures.
 	Jobs Jobs `yaml:"jobs,omitempty"`
 }
+
+func (l Level) counting() counting { return counting{hasOuter: l.HasOuter, hasDelivery: l.HasDelivery} }
 
 const (
 	// maxLevels limits the size of the stored release. The busiest subjects stay.
@@ -52,14 +58,17 @@ const (
 func (c Counts) Sample(after time.Time, colors ...sdk.Color) (all Sample) {
 	for subject, s := range c.series {
 		var sum outcome.Counts
+		var left int64
 		for _, color := range colors {
-			for slot, counts := range s.bySlot(color, !s.lacksOuter) {
+			for slot, counts := range s.bySlot(color, s.counting()) {
 				if slot.Time().After(after) {
 					sum.Add(counts)
+					left += s.left[color][slot].Ended
 				}
 			}
 		}
 		l := Level{Subject: subject, Ended: sum.Ended, Failed: sum.Failed, Rate: math.Round(10*s.rate) / 10, HasOuter: !s.lacksOuter}
+		l.HasDelivery, l.Left = !s.lacksDelivery, left
 		l.RecentRate = c.recentRate(s)
 		if subject.Of == requests && sum.Latencies.Total() >= minRequests { // the mix of messages changes too much
 			l.P50, l.P90 = sum.Latencies.Percentile(50), sum.Latencies.Percentile(90)
@@ -149,7 +158,7 @@ func (s Sample) Fill(other Sample) Sample {
 
 func (l Level) fill(o Level) Level {
 	if l.Ended < min(o.Ended, enoughRequests) && o.Failed <= l.Failed {
-		l.Ended = o.Ended // the failures stay, so that a lucky time does not hide them
+		l.Ended, l.Left = o.Ended, o.Left // the failures stay, so that a lucky time does not hide them
 	}
 	l.RecentRate = cmp.Or(l.RecentRate, o.RecentRate)
 	if l.P90 == 0 {
@@ -169,7 +178,7 @@ func (s Sample) Worst(other Sample) Sample {
 		l, o := &s[i], other.Of(s[i].Subject)
 		if o.FailureRate() > l.FailureRate() {
 			l.Ended, l.Failed = o.Ended, o.Failed
-			l.HasOuter = o.HasOuter
+			l.HasOuter, l.HasDelivery, l.Left = o.HasOuter, o.HasDelivery, o.Left
 			l.WorseHalf = o.WorseHalf
 		}
 		if l.P90 == 0 {

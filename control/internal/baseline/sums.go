@@ -32,7 +32,7 @@ func (s Sums) Add(c Counts, baseline Sample, colors ...sdk.Color) Sums {
 		sum, series := s.Levels.Of(usual.Subject), c.series[usual.Subject]
 		for slot := max(s.Until, next.Until-windowSlots); series != nil && slot < next.Until; slot++ {
 			for _, color := range colors {
-				counts := series.bySlot(color, usual.HasOuter)[slot]
+				counts := series.bySlot(color, usual.counting())[slot]
 				sum.Ended += counts.Ended
 				sum.Failed += counts.Failed
 			}

@@ -10,6 +10,7 @@ import (
 type Tally struct {
 	Ended  int64        `yaml:"ended,omitempty"`
 	Failed int64        `yaml:"failed,omitempty"`
+	Left   int64        `yaml:"left,omitempty"`  // see [Level.Left]
 	Until  outcome.Slot `yaml:"until,omitempty"` // the first slot that is not counted
 }
 
@@ -20,6 +21,11 @@ func (t Tally) Add(c Counts) Tally {
 		if from, to := max(in.From, t.Until), min(in.To, c.completeUntil); to > from {
 			part, length := int64(to-from), int64(in.To-in.From)
 			t.Ended, t.Failed, until = t.Ended+in.Ended*part/length, t.Failed+in.Failed*part/length, max(until, to)
+		}
+	}
+	for _, in := range c.left {
+		if from, to := max(in.From, t.Until), min(in.To, until); to > from {
+			t.Left += in.Ended * int64(to-from) / int64(in.To-in.From)
 		}
 	}
 	t.Until = until
@@ -37,9 +43,9 @@ func (t Tally) Message(baseline Sample) message.Message {
 	if t.Ended == 0 {
 		return message.Message{}
 	}
-	text := textTally.New(t.Failed, t.Ended)
-	if usual := baseline.Of(wholeRequests); usual.Ended > 0 {
-		return textBefore.New(text, usual.Failed, usual.Ended)
+	text, usual := textTally.New(t.Failed, t.Ended), baseline.Of(wholeRequests)
+	if usual.Ended > 0 {
+		text = textBefore.New(text, usual.Failed, usual.Ended)
 	}
-	return text
+	return message.Join(text, Level{Ended: t.Ended, Left: t.Left}.DescribeLeft(usual))
 }

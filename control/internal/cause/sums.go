@@ -78,7 +78,7 @@ func (c *sums) add(reporter string, o *outcome.Operation) {
 // addAttempts gives the attempts of a history the form of totals. Those in its newest intervals are recent.
 func (c *sums) addAttempts(caller string, h *outcome.History) {
 	for _, s := range h.Streams {
-		if s.Kind.Base() != outcome.Attempt || s.Name == "" {
+		if s = s.AsCorrection(); s.Kind.Base() != outcome.Attempt || s.Name == "" {
 			continue
 		}
 		var all, bad outcome.Tally

@@ -132,10 +132,8 @@ var table = []struct {
 
 	{MiddlewareTimesOut, http, "503", "failure"},
 
-	// The libraries encode a reply after the last middleware, and an HTTP status does not show a short body.
-	{HandlerAnswersBadly, kinds{Triple}, GetsError, "answer: OK"},
-	{HandlerAnswersBadly, kinds{GRPC, Kratos}, "Internal", "answer: OK"},
-	{HandlerAnswersBadly, http, GetsError, "answer: 200"},
+	{HandlerAnswersBadly, kinds{Triple, HTTP}, GetsError, "cut failure: incomplete"},
+	{HandlerAnswersBadly, kinds{GRPC, Kratos}, "Internal", "cut failure: incomplete"},
 
 	{HandlerAnswers, dubboGo, GetsReply, "answer: OK"},
 	{HandlerAnswers, allGRPC, "OK", "answer: OK"},
@@ -144,5 +142,5 @@ var table = []struct {
 	// These must be last: the dubbo protocol keeps the short timeout as the write deadline of its connection.
 	{HandlerAnswersLate, kinds{Triple, Dubbo}, GetsError, "outer failure: deadline_exceeded"},
 	{HandlerAnswersLate, kinds{GRPC, Kratos}, "DeadlineExceeded", "outer failure"},
-	{HandlerAnswersLate, http, GetsError, "answer: 200"}, // HTTP sends no deadline
+	{HandlerAnswersLate, http, GetsError, "answer: 200"}, // HTTP sends no deadline, so the client counts as one that has left
 }

@@ -31,6 +31,8 @@ type Process struct {
 	IsCutOff, IsOldSDK, HasNoTotals bool
 	// LacksOuter makes its report say that it counts neither outer results nor causes.
 	LacksOuter bool
+	// LacksDelivery sets [outcome.Recorder.OmitsDelivery].
+	LacksDelivery bool
 	// Heap is its live heap in bytes.
 	Heap int64
 	// ClockSkew is the error of its clock.
@@ -177,6 +179,7 @@ func (p *Process) sampleOutcomes() {
 func (p *Process) updateReport() {
 	ch, now := p.fleet.Channel, p.fleet.Now.Add(p.ClockSkew)
 	of := sdk.ChannelReport{Channel: ch.Name, Revision: ch.Revision, Converged: ch.Revision}
+	p.recorder.OmitsDelivery.Store(p.LacksDelivery)
 	if !p.IsOldSDK && !p.HasNoTotals {
 		of.Totals = p.Counts().TotalsText(now, p.Heap, 0)
 	}

@@ -26,14 +26,26 @@ func Outcomes(t testing.TB, client *sdk.Client, channel string) string {
 		for _, in := range s.Intervals {
 			sum.Add(in.Counts)
 		}
-		kind := [...]string{"call", "entry", "message", "job", "attempt", "log"}[s.Kind.Base()]
-		if s.Kind.IsOuter() {
-			kind = "outer " + kind
-		}
+		kind := prefixOf(s.Kind) + kindNames[s.Kind.Base()]
 		all = append(all, fmt.Sprintf("%s %s %d/%d", strings.TrimSpace(kind+" "+s.Name), sdk.Color(s.Color), sum.Failed, sum.Ended))
 	}
 	slices.Sort(all)
 	return strings.Join(all, ", ")
+}
+
+var kindNames = map[outcome.Kind]string{
+	outcome.Call: "call", outcome.Entry: "entry", outcome.Message: "message", outcome.Job: "job", outcome.Attempt: "attempt", outcome.Log: "log",
+	outcome.Left: "left", outcome.Canceled: "canceled", outcome.Retracted: "retracted",
+}
+
+func prefixOf(k outcome.Kind) string {
+	switch {
+	case k.IsOuter():
+		return "outer "
+	case k.IsCut():
+		return "cut "
+	}
+	return ""
 }
 
 // Totals returns the results that a client has counted for each operation. See [Outcomes] for when it begins.
@@ -53,10 +65,7 @@ func Totals(t testing.TB, client *sdk.Client, channel string) outcome.Totals {
 func CountResults(totals outcome.Totals) map[string]int64 {
 	counts := map[string]int64{}
 	for _, o := range totals.Operations {
-		prefix := ""
-		if o.Kind.IsOuter() {
-			prefix = "outer "
-		}
+		prefix := prefixOf(o.Kind)
 		names := map[outcome.MarkKind]string{outcome.Answered: "answer", outcome.Rejected: "rejection", outcome.Throttled: "rejection", outcome.FailedAs: "failure"}
 		for _, m := range o.Marks {
 			if name := names[m.Kind]; name != "" {

@@ -111,7 +111,11 @@ func ReadIntervals(ch *sdk.Channel, newCode sdk.Color, table counts.Table, now t
 	}
 	for _, k := range slices.SortedFunc(maps.Keys(f.streams), Key.compare) {
 		s := f.byName[k.Service]
-		s.Keys = append(s.Keys, k)
+		if k.Kind == outcome.Left || k.Kind == outcome.Canceled {
+			s.Leaving = append(s.Leaving, k)
+		} else {
+			s.Keys = append(s.Keys, k)
+		}
 	}
 	return f
 }
@@ -150,6 +154,7 @@ func (f *Fleet) addProcess(r *sdk.Report, h *outcome.History, hasCounts bool) {
 	s.Processes = s.Processes.With(color, s.Processes.Of(color)+1)
 	s.lacksCounts = s.lacksCounts || !hasCounts
 	s.LacksOuter = s.LacksOuter || hasCounts && !h.CountsOuter
+	s.LacksDelivery = s.LacksDelivery || hasCounts && !h.CountsDelivery
 	if !h.IsBrief {
 		s.witnesses = s.witnesses.With(color, s.witnesses.Of(color)+1)
 		f.hasEarlierSDK = f.hasEarlierSDK || !r.FollowsReporting
@@ -163,11 +168,15 @@ func (f *Fleet) addStreams(id *sdk.Identity, streams []outcome.Stream) {
 		if !isComparable {
 			continue
 		}
+		stream := &streams[i]
+		if kind == outcome.Retracted { // cancelled attempts have a series of their own, so they hide no errors
+			kind, stream = outcome.Attempt, new(s.AsCorrection())
+		}
 		key := Key{id.Service, kind, s.Name}
 		if service.LacksTotals { // earlier versions do not name the topic
 			key = key.WithoutTopic()
 		}
-		if kind == outcome.Attempt {
+		if kind.Among() == outcome.Attempt {
 			if !f.Channel.Has(s.Name) {
 				continue
 			}
@@ -175,7 +184,7 @@ func (f *Fleet) addStreams(id *sdk.Identity, streams []outcome.Stream) {
 			f.calls.Add(id.Service, s.Name)
 		}
 		if sdk.Color(s.Color) != sdk.Neutral && len(s.Intervals) > 0 {
-			f.streams[key] = append(f.streams[key], hostStream{id, &streams[i]})
+			f.streams[key] = append(f.streams[key], hostStream{id, stream})
 		}
 	}
 }

@@ -75,20 +75,24 @@ func (f *Fleet) SumByPeriod(subjects ...Key) []Period {
 			all = append(all, p)
 		}
 	}
+	for i := range all {
+		all[i].New.Clamp()
+		all[i].Old.Clamp()
+	}
 	f.periodBuffer = sums
 	return slices.Clone(all)
 }
 
 func (p *Period) hasSlotsOf(in *outcome.Interval) bool { return p.From == in.From && p.To == in.To }
 
-// SumErrorLogs returns the periods of logged errors, with the requests that the service has handled
-// in them. A period with more errors than requests counts as if each request had one.
-func (f *Fleet) SumErrorLogs(logKeys, logAndWorkKeys []Key) []Period {
-	logs, all := f.SumByPeriod(logKeys...), f.SumByPeriod(logAndWorkKeys...)
+// SumEvents returns the periods of events, such as logged errors or clients that have left, with the requests
+// in those periods. A period with more events than requests counts as if each request had one.
+func (f *Fleet) SumEvents(eventKeys, eventAndWorkKeys []Key) []Period {
+	events, all := f.SumByPeriod(eventKeys...), f.SumByPeriod(eventAndWorkKeys...)
 	for i, p := range all {
 		var is, was int64
-		for ; len(logs) > 0 && logs[0].From < p.To; logs = logs[1:] {
-			is, was = is+logs[0].New.Failed, was+logs[0].Old.Failed
+		for ; len(events) > 0 && events[0].From < p.To; events = events[1:] {
+			is, was = is+events[0].New.Failed, was+events[0].Old.Failed
 		}
 		all[i].New = outcome.Counts{Failed: is, Ended: max(p.New.Ended-is, is)}
 		all[i].Old = outcome.Counts{Failed: was, Ended: max(p.Old.Ended-was, was)}

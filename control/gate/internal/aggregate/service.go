@@ -43,6 +43,10 @@ type Service struct {
 	Keys           []Key             // the subjects with intervals, sorted
 	LacksTotals    bool              // a process has an earlier SDK, which reports only intervals
 	LacksOuter     bool              // a process has an earlier SDK, which counts neither outer results nor causes
+	LacksDelivery  bool              // a process has an earlier SDK, see [outcome.History.CountsDelivery]
+	// Leaving has the subjects of the kinds [outcome.Left] and [outcome.Canceled] with intervals, sorted. They are not
+	// part of Keys, because their requests are among those of other subjects.
+	Leaving []Key
 	Totals
 
 	witnesses   sdk.PerColor[int] // the part of Processes that names its calls
@@ -56,7 +60,11 @@ func (s *Service) IsCounted() bool {
 
 // comparableKind returns the kind under which the counts of a process are added up. Outer results join the
 // others if all processes count them. Otherwise ok is false for them: only one colour would have such requests.
+// The same holds for the kinds about delivery.
 func (s *Service) comparableKind(k outcome.Kind) (base outcome.Kind, ok bool) {
+	if k.NeedsDelivery() {
+		return k.Base(), !s.LacksDelivery
+	}
 	return k.Base(), !k.IsOuter() || !s.LacksOuter
 }
 

@@ -52,11 +52,13 @@ func (t *serviceTests) testQuietWork(others []Signal) (found []Signal, isAwaited
 		return nil, false
 	}
 	// A suspicion blocks the step too, and may still end in an abort.
-	if slices.ContainsFunc(others, func(s Signal) bool { return s.Level != Weak && s.Subject() == subjectFailures }) {
+	if slices.ContainsFunc(others, func(s Signal) bool {
+		return s.Level != Weak && (s.Subject() == subjectFailures || s.Measure == Canceled)
+	}) {
 		return nil, false
 	}
 	for _, kind := range []outcome.Kind{outcome.Call, outcome.Entry, outcome.Message, outcome.Attempt} {
-		w := t.sumQuietWork(kind)
+		w := t.sumQuietWork(t.Fleet.SumByPeriod(t.KeysOf(kind)...))
 		waits, asks := w.judge(t.Pace.MayWait)
 		if asks {
 			f := figuresOf(aggregate.Key{Service: t.Name, Kind: kind}, w.is, w.was)
@@ -64,11 +66,19 @@ func (t *serviceTests) testQuietWork(others []Signal) (found []Signal, isAwaited
 		}
 		isAwaited = isAwaited || waits
 	}
+	if k := (aggregate.Key{Service: t.Name, Kind: outcome.Canceled}); slices.Contains(t.Leaving, k) {
+		_, periods := t.sumLeaving(k)
+		w := t.sumQuietWork(periods)
+		waits, asks := w.judge(t.Pace.MayWait)
+		if asks {
+			return []Signal{newObservation(figuresOf(k, w.is, w.was), Canceled, t.Name+" "+outcome.Cancellation)}, false
+		}
+		isAwaited = isAwaited || waits
+	}
 	return nil, isAwaited
 }
 
-func (t *serviceTests) sumQuietWork(kind outcome.Kind) quietWork {
-	periods := t.Fleet.SumByPeriod(t.KeysOf(kind)...)
+func (t *serviceTests) sumQuietWork(periods []aggregate.Period) quietWork {
 	w := quietWork{rate: t.rateOf(periods), earlier: t.Pace.Earlier[t.Name].Requests}
 	for i := range periods {
 		p := &periods[i]

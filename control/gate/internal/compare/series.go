@@ -61,9 +61,15 @@ func (t *serviceTests) planSeries() (tests int) {
 	}
 	if logs := t.KeysOf(outcome.Log); len(logs) > 0 {
 		withWork := t.KeysOf(outcome.Log, outcome.Call, outcome.Entry, outcome.Message, outcome.Job)
-		s := t.newSeries(logs[0], withWork, t.Fleet.SumErrorLogs(logs, withWork))
+		s := t.newSeries(logs[0], withWork, t.Fleet.SumEvents(logs, withWork))
 		s.comesWithTime = true
 		s.requireAllReports(t.Fleet)
+		t.series = append(t.series, s)
+	}
+	for _, k := range t.Leaving {
+		parts, periods := t.sumLeaving(k)
+		s := t.newSeries(k, parts, periods)
+		s.IsWhole = true
 		t.series = append(t.series, s)
 	}
 	for _, s := range t.series {
@@ -72,6 +78,12 @@ func (t *serviceTests) planSeries() (tests int) {
 		}
 	}
 	return tests
+}
+
+// sumLeaving returns the periods of a subject of [aggregate.Service.Leaving], and the subjects that they add up.
+func (t *serviceTests) sumLeaving(k aggregate.Key) ([]aggregate.Key, []aggregate.Period) {
+	parts := append(t.KeysOf(k.Kind.Among()), k)
+	return parts, t.Fleet.SumEvents([]aggregate.Key{k}, parts)
 }
 
 // newSeries returns a series of failures.

@@ -25,7 +25,7 @@ func (t *serviceTests) testSeries(threshold float64) (found []Signal) {
 		if !s.evidence.IsWorse && s.evidence.PeakStrength < stats.Noticeable {
 			continue
 		}
-		signal := newSignal(t.mostSpecific(s).figures(), s.Harm, "", "")
+		signal := newSignal(t.mostSpecific(s).figures(), s.Harm, measureByKind[s.Kind], "")
 		signal.Series, signal.Strength, signal.FollowsShare = s, s.evidence.PeakStrength, s.followsShare
 		signal.Level = s.level(outcome.SlotOf(t.Fleet.ReportedUntil))
 		hasConcurrentProof := signal.Level == Proven && s.followsShare
@@ -110,14 +110,16 @@ func stronger(best, next *Series) *Series {
 }
 
 // countsAllFailures reports whether the series has the failures of all operations of its kind.
-func (s *Series) countsAllFailures() bool { return s.IsWhole && !s.IsLatency() }
+func (s *Series) countsAllFailures() bool {
+	return s.IsWhole && !s.IsLatency() && measureByKind[s.Kind] == ""
+}
 
 // FailsPlainly reports whether a tenth or more of a service's requests seem to fail, and a smaller share would help.
 func (r *Result) FailsPlainly(now outcome.Slot) bool {
 	for i := range r.Signals {
 		switch s := r.Signals[i].Series; {
 		case s == nil:
-		case !s.countsAllFailures():
+		case !s.IsWhole, s.IsLatency():
 		case !s.followsShare:
 		case s.isSuspect(now):
 			if is, was := s.CountsAfter(s.Onset()); is.Bad >= plainFailures && is.Rate() >= s.ToleratedRate(was)+plainRate {

@@ -62,9 +62,17 @@ const (
 	Brake      = "brake"
 	Unattended = "unattended"
 	Referred   = "referred"
+	Left       = outcome.Leaving
+	Canceled   = "canceled"
 	Heap       = "heap"
 	Goroutines = "goroutines"
 )
+
+// measureByKind has the measures of the series that count neither failures nor slow requests.
+var measureByKind = map[outcome.Kind]string{outcome.Left: Left, outcome.Canceled: Canceled}
+
+// IsLeaving reports whether a signal counts clients that have left, or callers that have cancelled.
+func (s *Signal) IsLeaving() bool { return s.Measure == Left || s.Measure == Canceled }
 
 // Processes is the unit of signals that count no requests.
 const Processes = "processes"
@@ -83,7 +91,7 @@ type Figures struct {
 }
 
 func figuresOf(k aggregate.Key, is, was stats.Counts) Figures {
-	return Figures{Service: k.Service, Operation: k.Operation, Unit: UnitByKind[k.Kind], New: is, Old: was}
+	return Figures{Service: k.Service, Operation: k.Operation, Unit: UnitByKind[k.Kind.Among()], New: is, Old: was}
 }
 
 // Signal is one difference between the colours, through all stages of the verdict. This stage says neither what has
@@ -129,6 +137,8 @@ func (s *Signal) Subject() string {
 		return subjectFailures
 	case Answer, Outcome:
 		return s.Result
+	case Canceled:
+		return outcome.Cancellation // the service's own count of these calls has the same name
 	}
 	return strings.TrimSpace(s.Measure + " " + s.Result)
 }

@@ -34,7 +34,7 @@ func (x *Explainer) passesOn(effect, cause *compare.Signal) bool {
 	switch {
 	case !x.Fleet.Calls(effect.Service, cause.Service), effect.Unit == compare.Processes, cause.Unit == compare.Processes:
 		return false
-	case effect.Subject() != cause.Subject() && cause.Measure != compare.Unfinished: // calls that hang have any effect
+	case effect.Subject() != cause.Subject() && cause.Measure != compare.Unfinished && cause.Measure != compare.Canceled: // calls that hang have any effect
 		return false
 	}
 	usual := int64(effect.Old.Rate() * float64(effect.New.Total))

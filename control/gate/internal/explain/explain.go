@@ -10,6 +10,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/control/gate/internal/aggregate"
 	"github.com/bluegreen-go/bluegreen/control/gate/internal/compare"
+	"github.com/bluegreen-go/bluegreen/internal/outcome"
 )
 
 // Explainer explains the signals of one verdict.
@@ -79,11 +80,14 @@ func (x *Explainer) consentTo(s *compare.Signal) compare.Consent {
 }
 
 // covers reports whether a name in the plan declares a signal. A declared answer also covers the sum of the service's
-// operations, and the callers that pass it on.
+// operations, and the callers that pass it on. Either kind of leaving covers both, in the service and its callers.
 func (x *Explainer) covers(name string, s *compare.Signal) bool {
-	switch service, _, _ := strings.Cut(name, " "); {
+	switch service, difference, _ := strings.Cut(name, " "); {
 	case name == s.Name:
 		return true
+	case s.IsLeaving():
+		isLeaving := difference == outcome.Leaving || difference == outcome.Cancellation
+		return isLeaving && (service == s.Service || x.Fleet.Calls(s.Service, service))
 	case name == s.Service+" "+s.Operation+" "+s.Subject():
 		return true
 	case s.Result == "" || !strings.HasSuffix(name, " "+s.Subject()):

@@ -1,6 +1,7 @@
 package explain
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/bluegreen-go/bluegreen/control/gate/internal/compare"
@@ -40,15 +41,19 @@ func (x *Explainer) hostsOfSeries(s *compare.Series, since outcome.Slot) outlier
 	for _, part := range s.Parts {
 		for in := range x.Fleet.IntervalsOf(part) {
 			n := s.CountBad(in.Counts)
-			if part.Kind != s.Kind { // the requests among which errors were logged
+			if part.Kind != s.Kind { // the requests among which errors were logged, or clients have left
 				n.Bad = 0
 			}
 			if in.Color != x.Fleet.New {
 				oldHosts[in.Host] = true
-			} else if in.To > since && n.Total > 0 {
+			} else if in.To > since {
 				byHost[in.Host] = byHost[in.Host].Plus(n)
 			}
 		}
+	}
+	maps.DeleteFunc(byHost, func(_ string, n stats.Counts) bool { return n.Total == 0 })
+	for host, n := range byHost { // see [outcome.Counts.Clamp]
+		byHost[host] = stats.Counts{Bad: max(0, n.Bad), Total: n.Total}
 	}
 	_, was := s.CountsAfter(since)
 	tolerated := s.ToleratedRate(was)

@@ -56,6 +56,7 @@ func (a *account) usersWithoutHarm(serving []sdk.Color) timeline.Users {
 	if usual.Ended > 0 {
 		figures = usersFiguresAndBefore.New(figures, usual.Failed, usual.Ended)
 	}
+	figures = message.Join(figures, recent.DescribeLeft(usual))
 	suspectsRelease := a.Health != nil && slices.Contains(serving, a.Health.New) &&
 		slices.ContainsFunc(a.Health.Findings, func(f gate.Finding) bool { return !f.IsOfBystander })
 	switch {
@@ -69,7 +70,7 @@ func (a *account) usersWithoutHarm(serving []sdk.Color) timeline.Users {
 		return timeline.Users{Text: usersIncomplete.New(figures)}
 	case usual.Ended == 0:
 		return timeline.Users{Text: usersWithoutBaseline.New(figures)}
-	case recent.FailsMoreThan(usual):
+	case recent.FailsMoreThan(usual), recent.LosesMoreClientsThan(usual):
 		return timeline.Users{Text: usersUndecided.New(figures)}
 	}
 	return timeline.Users{State: timeline.AsBefore, Text: usersAsBefore.New(figures)}

@@ -22,7 +22,7 @@ func suspectOf(f gate.Finding) cause.Suspect {
 	switch f.Measure {
 	case "":
 		s.HasBadResults = !s.IsSlow && f.Of != "logs" && f.Of != "processes"
-	case "answer", "outcome", "new", "referred", "brake":
+	case "answer", "outcome", "new", "referred", "brake", "canceled":
 		s.HasBadResults = true
 	}
 	return s

@@ -1,0 +1,104 @@
+package gate
+
+import (
+	"testing"
+
+	"github.com/bluegreen-go/bluegreen/control/plan"
+	"github.com/bluegreen-go/bluegreen/internal/outcome"
+	"github.com/bluegreen-go/bluegreen/internal/test/fleetsim"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// leavingCase describes requests that go from the gateway through order to payment. The numbers are parts of them.
+type leavingCase struct {
+	impatient float64 // on both colours
+	// These apply to the new code of payment. A late answer reaches order, because nothing cancels its call.
+	hangs, isLate, fails, cuts, losesHedge float64
+	// earlierSDK is the colour whose processes do not count deliveries.
+	earlierSDK sdk.Color
+	// isGRPC means that earlier versions count a cancelled attempt as a success.
+	isGRPC bool
+	expect []string
+	want   string
+}
+
+func (c *leavingCase) send(s *shop, color sdk.Color, seed uint32) {
+	happens := func(part float64) bool { return color == blue && s.trueWithProbability(part) }
+	gateway, order, payment := s.RandomProcess("gateway", sdk.Neutral), s.RandomProcess("order", color), s.RandomProcess("payment", color)
+	isCanceled := s.trueWithProbability(c.impatient) || happens(c.hangs)
+	hasFailed := !isCanceled && happens(c.fails)
+	cancel := func(caller *fleetsim.Process, callee string, isBlamed bool) {
+		r := outcome.Request{Key: outcome.Key{Kind: outcome.Attempt, Color: outcome.Color(color), Name: callee}, Seed: seed, HasFailed: !c.isGRPC}
+		caller.Counts().CountCanceledAttempt(&r, isBlamed)
+	}
+	if happens(c.losesHedge) {
+		cancel(order, "payment", false)
+	}
+	if isCanceled {
+		cancel(order, "payment", true)
+		cancel(gateway, "order", true)
+	} else {
+		order.Count(outcome.Attempt, "payment", color, seed, hasFailed, 0)
+		gateway.Count(outcome.Attempt, "order", color, seed, hasFailed, 0)
+	}
+	if happens(c.cuts) {
+		payment.Count(outcome.Call.Cut(), "Charge", color, seed, true, normalLatency)
+	} else {
+		payment.Count(outcome.Call, "Charge", color, seed, hasFailed, normalLatency)
+	}
+	order.Count(outcome.Call, "Place", color, seed, hasFailed, normalLatency)
+	gateway.Count(outcome.Entry, "", color, seed, hasFailed, normalLatency)
+	if isCanceled || happens(c.isLate) {
+		gateway.Counts().CountLeft(outcome.Color(color), seed)
+	}
+}
+
+// judge returns the first verdict against the new code, or that after five minutes at equal shares.
+func (c *leavingCase) judge(seed uint64) (h *Health) {
+	s := newShop(seed)
+	s.healthSettings = &plan.Health{Expect: c.expect}
+	for _, p := range s.Processes {
+		p.LacksDelivery = p.Color != sdk.Neutral && p.Color == c.earlierSDK
+	}
+	s.SetBlueShare(50)
+	for second := range 300 {
+		if s.SimulateSecond(20, func(color sdk.Color, seed uint32) { c.send(s, color, seed) }); second%10 == 9 {
+			if h = s.healthVerdict(); h.State == Worse {
+				break
+			}
+		}
+	}
+	return h
+}
+
+func TestClientsThatLeaveAreCompared(t *testing.T) {
+	const (
+		healthy = "healthy .*"
+		hangs   = "worse: payment: callers cancelled # of # incoming calls before the answer on blue, # of # on green; .*callers order, gateway"
+		fails   = `worse: payment ?\w*: # of # (incoming )?calls failed on blue, 0 of # on green.*`
+	)
+	for name, c := range map[string]leavingCase{
+		"a service hangs":                      {hangs: 0.04, want: hangs},
+		"a service hangs behind gRPC":          {hangs: 0.04, isGRPC: true, want: hangs},
+		"answers come late":                    {isLate: 0.04, want: "worse: gateway: the clients of # of # requests left before the answer on blue, 0 of # on green"},
+		"answers are cut":                      {cuts: 0.04, want: fails},
+		"impatient clients":                    {impatient: 0.1, want: healthy},
+		"impatient clients hide no errors":     {impatient: 0.15, fails: 0.04, want: fails},
+		"more hedges":                          {losesHedge: 0.3, want: healthy},
+		"a declared longer poll":               {hangs: 0.2, expect: []string{"payment Canceled"}, want: healthy},
+		"declared late answers":                {isLate: 0.2, expect: []string{"order left"}, want: healthy},
+		"a declaration excuses no errors":      {fails: 0.04, expect: []string{"payment Canceled"}, want: fails},
+		"nor a service that it does not name":  {hangs: 0.2, expect: []string{"order left"}, want: "worse: payment: callers cancelled .*"},
+		"the update of the SDK":                {impatient: 0.1, earlierSDK: green, want: healthy},
+		"the update of the SDK with gRPC":      {impatient: 0.1, earlierSDK: green, isGRPC: true, want: healthy},
+		"the update compares no cut answers":   {cuts: 0.1, earlierSDK: green, want: healthy},
+		"the update still compares the errors": {fails: 0.04, earlierSDK: green, want: fails},
+		"a return to the earlier SDK":          {impatient: 0.1, earlierSDK: blue, want: healthy},
+	} {
+		t.Run(name, func(t *testing.T) {
+			for seed := range uint64(3) {
+				wantVerdict(t, c.judge(seed), c.want)
+			}
+		})
+	}
+}

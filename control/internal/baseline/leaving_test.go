@@ -1,0 +1,78 @@
+package baseline
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/control/plan"
+	"github.com/bluegreen-go/bluegreen/internal/outcome"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// serveImpatient sends requests of which a part is cancelled, and returns how many were.
+func (s *shop) serveImpatient(seconds int, part float64, isGRPC, isBlamed bool) (left int64) {
+	for range seconds {
+		s.SimulateSecond(100, func(c sdk.Color, seed uint32) {
+			gateway := s.RandomProcess("gateway", sdk.Neutral)
+			gateway.Count(outcome.Entry, "", c, seed, false, time.Millisecond)
+			if s.Rand.Float64() >= part {
+				gateway.Count(outcome.Attempt, "order", c, seed, false, 0)
+				return
+			}
+			key := outcome.Key{Kind: outcome.Attempt, Color: outcome.Color(c), Name: "order"}
+			gateway.Counts().CountCanceledAttempt(&outcome.Request{Key: key, Seed: seed, HasFailed: !isGRPC}, isBlamed)
+			if isBlamed {
+				gateway.Counts().CountLeft(key.Color, seed)
+				left++
+			}
+		})
+		s.tally = s.tally.Add(s.counts())
+	}
+	return left
+}
+
+func TestCanceledCallsAreHarmOnlyIfTheBaselineHasCountedThemAlike(t *testing.T) {
+	for name, c := range map[string]struct {
+		before                                 float64
+		isGRPC, isHedge, hadEarlierSDK, isHarm bool
+		expect                                 []string
+	}{
+		"calls hang":                {isHarm: true},
+		"calls hang behind gRPC":    {isGRPC: true, isHarm: true},
+		"more hedges":               {isHedge: true},
+		"a declared longer poll":    {expect: []string{"order Canceled"}},
+		"clients as impatient":      {before: 0.3, isGRPC: true},
+		"the update of the SDK":     {before: 0.3, isGRPC: true, hadEarlierSDK: true},
+		"the update with HTTP":      {before: 0.3, hadEarlierSDK: true},
+		"calls hang in that update": {hadEarlierSDK: true, isHarm: true},
+	} {
+		s := newShop(1)
+		gateway := s.RandomProcess("gateway", sdk.Neutral)
+		gateway.LacksDelivery = c.hadEarlierSDK
+		s.serveImpatient(25, c.before, c.isGRPC, true)
+		usual := s.counts().Sample(time.Time{}, sdk.Green)
+		gateway.LacksDelivery = false
+		s.serveImpatient(40, 0.3, c.isGRPC, !c.isHedge)
+		if h := s.counts().Compare(sdk.Green, usual, &plan.Health{Expect: c.expect}); (h != nil) != c.isHarm {
+			t.Errorf("%s: got %v, want harm: %t", name, h, c.isHarm)
+		}
+	}
+}
+
+func TestTallyTellsOfClientsThatLeaveMoreOften(t *testing.T) {
+	for before, isTold := range map[float64]bool{0: true, 0.3: false} {
+		s := newShop(1)
+		left := s.serveImpatient(25, before, true, true)
+		usual := s.counts().Sample(time.Time{}, sdk.Green)
+		left += s.serveImpatient(40, 0.1, true, true)
+		s.serveImpatient(20, 0, true, true)
+		want := fmt.Sprintf("0 of %d requests failed in the release, and 0 of %d in the baseline", s.tally.Ended, usual.Users().Ended)
+		if isTold {
+			want += fmt.Sprintf("; %d of %d clients left before the answer, 0 of %d before the release", left, s.tally.Ended, usual.Users().Ended)
+		}
+		if got := s.tally.Message(usual).String(); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}

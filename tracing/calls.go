@@ -1,0 +1,100 @@
+package tracing
+
+import (
+	"context"
+	"hash/maphash"
+	"slices"
+
+	"github.com/bluegreen-go/bluegreen/internal/lostcontext"
+	"github.com/bluegreen-go/bluegreen/internal/outcome"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// CallStart is the point in a request at which a call began. Adapters get it from [Trail.BeginCall].
+type CallStart struct {
+	began       callNumber
+	lastFailed  callNumber // the call's own last attempt with an error; began if it has none
+	wasCanceled bool       // the call never had a chance
+}
+
+// BeginCall returns the start of a call with the context ctx, for [Trail.EndAttempt]. It does not allocate.
+func (t *Trail) BeginCall(ctx context.Context) CallStart {
+	if t == nil {
+		return CallStart{}
+	}
+	wasCanceled := ctx.Err() != nil
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return CallStart{began: t.calls.ended, lastFailed: t.calls.ended, wasCanceled: wasCanceled}
+}
+
+// EndAttempt is like [Trail.CountAttempt], and also judges an attempt with [Result.IsCanceled]. Such an attempt counts
+// against the service, which may hang. While the client of the request waits, there are two exceptions. The service has
+// answered another attempt since start, as with hedged calls. Or another call has ended with an error, as in an errgroup.
+func (t *Trail) EndAttempt(ctx context.Context, start *CallStart, d sdk.Decision, service string, result Result, err error) {
+	if t == nil {
+		return
+	}
+	if result.IsCanceled {
+		t.countAttempt(ctx, d, service, result, err, t.blames(ctx, start, service))
+		return
+	}
+	hasError := result.Failed || err != nil || outcome.ResultMark(result.Code, false).Kind != outcome.Answered
+	t.mu.Lock()
+	t.calls.add(start, service, hasError)
+	t.mu.Unlock()
+	t.CountAttempt(ctx, d, service, result, err)
+}
+
+// blames reports whether a cancelled attempt counts against its service.
+func (t *Trail) blames(ctx context.Context, start *CallStart, service string) bool {
+	request, ok := lostcontext.Value(ctx, requestContextKey{}).(*trailContext)
+	hasClientLeft := ok && &request.trail == t && request.Err() != nil
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.hasEnded { // the server has ended the context, whatever the client did
+		hasClientLeft = t.hasClientLeft
+	}
+	return !start.wasCanceled && (hasClientLeft || !t.calls.excuses(start, service))
+}
+
+// callNumber numbers the attempts of a request in the order of their ends. It wraps around.
+type callNumber uint16
+
+// callLog remembers how the last attempts of a request have ended, without an allocation.
+type callLog struct {
+	ended, lastError callNumber
+	answers          [4]answer // of different services, the newest first
+}
+
+type answer struct {
+	service uint16 // a hash
+	number  callNumber
+}
+
+var serviceSeed = maphash.MakeSeed()
+
+func hashService(name string) uint16 { return uint16(maphash.String(serviceSeed, name)) }
+
+func (l *callLog) add(start *CallStart, service string, hasError bool) {
+	l.ended++
+	if hasError {
+		l.lastError, start.lastFailed = l.ended, l.ended // its own error does not excuse the retry of a call
+		return
+	}
+	newest := answer{hashService(service), l.ended}
+	replaced := slices.IndexFunc(l.answers[:], func(a answer) bool { return a.service == newest.service })
+	if replaced < 0 {
+		replaced = len(l.answers) - 1
+	}
+	copy(l.answers[1:], l.answers[:replaced])
+	l.answers[0] = newest
+}
+
+// excuses reports whether the service has answered since a call began, or another call has had an error.
+func (l *callLog) excuses(start *CallStart, service string) bool {
+	isAfter := func(n, since callNumber) bool { return l.ended-n < l.ended-since }
+	hash := hashService(service)
+	return isAfter(l.lastError, start.lastFailed) ||
+		slices.ContainsFunc(l.answers[:], func(a answer) bool { return a.service == hash && isAfter(a.number, start.began) })
+}
