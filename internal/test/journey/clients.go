@@ -46,6 +46,7 @@ type clients struct {
 	stop     func() // waits for the running requests
 	address  atomic.Pointer[string]
 	interval atomic.Int64 // if set, it replaces requestInterval
+	patience atomic.Int64 // if set, clients give up after this time
 
 	mu       sync.Mutex
 	requests []request // in the order of their ends
@@ -53,7 +54,7 @@ type clients struct {
 
 // startClients numbers the requests step, 2*step and so on.
 func startClients(m *machine, address string, step int64) *clients {
-	client := &http.Client{Transport: &http.Transport{}, Timeout: eventually.Limit}
+	client := &http.Client{Transport: &http.Transport{}}
 	ctx, cancel := context.WithCancel(m.t.Context())
 	var running sync.WaitGroup
 	c := &clients{stop: func() { cancel(); running.Wait(); client.CloseIdleConnections() }}
@@ -62,7 +63,9 @@ func startClients(m *machine, address string, step int64) *clients {
 		for work := step; pause.For(ctx, cmp.Or(time.Duration(c.interval.Load()), requestInterval)); work += step {
 			running.Go(func() {
 				r := request{work: work, began: time.Now()}
-				r.path, r.err = script.Order(m.t.Context(), client, *c.address.Load(), work)
+				waiting, giveUp := context.WithTimeout(m.t.Context(), cmp.Or(time.Duration(c.patience.Load()), eventually.Limit))
+				defer giveUp()
+				r.path, r.err = script.Order(waiting, client, *c.address.Load(), work)
 				r.ended = time.Now()
 				c.mu.Lock()
 				defer c.mu.Unlock()

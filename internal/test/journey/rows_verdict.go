@@ -17,6 +17,7 @@ func verdictRows() []Row {
 		{"verdict/declines", grpcChain, abortFor(script.Declines, `"approved" was not ok`), false},
 		{"verdict/rare route", httpChain, abortFor(script.BreaksRareRoute, "failed on blue"), false},
 		{"verdict/handlers hang", consumerChain, abortFor(script.Hangs, "began and did not end"), false},
+		{"verdict/clients give up", grpcChain, abortWhenClientsGiveUp, false},
 		{"verdict/skipped call", httpChain, acceptSkippedCall, false},
 		{"verdict/busier machine", httpChain, releaseWhileMachineGetsBusier, false},
 		{"verdict/new group fails", consumerChain, abortFor(script.AddsFailingGroup, "messages failed"), false},
@@ -113,6 +114,12 @@ func abortFor(fault script.Fault, reason string) func(*Journey) {
 		j.Do("give-up", channel)
 		apply.ExpectExit(exitTakenBack)
 	}
+}
+
+// abortWhenClientsGiveUp has clients that leave before any call has timed out, so no process sees an error.
+func abortWhenClientsGiveUp(j *Journey) {
+	j.clients.patience.Store(int64(5 * time.Second))
+	abortFor(script.Hangs, "order: callers cancelled")(j)
 }
 
 func acceptSkippedCall(j *Journey) {

@@ -30,6 +30,9 @@ func serveHTTP(p *process) error {
 	return bghttp.ListenAndServe(p.app, server)
 }
 
+// statusClientLeft is what gateways usually write when their client has left.
+const statusClientLeft = 499
+
 func newHTTPServer(p *process) *http.Server {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /order", func(w http.ResponseWriter, r *http.Request) {
@@ -44,6 +47,9 @@ func newHTTPServer(p *process) *http.Server {
 			status := http.StatusInternalServerError
 			if strings.Contains(err.Error(), string(script.Rejects)) { // callers pass it on
 				status = http.StatusUnauthorized
+			}
+			if p.Adapter == script.Entry && r.Context().Err() != nil {
+				status = statusClientLeft
 			}
 			http.Error(w, err.Error(), status)
 			return
