@@ -64,6 +64,8 @@ func (p *process) decayedEffect(c Call) Effect {
 	switch kind := p.world.oldKindOn(p.host, p.code()); {
 	case kind == "fails", hasDecayed && c.Random < decayRate:
 		return Effect{Status: http.StatusInternalServerError, IsHarmful: true}
+	case p.host.zoneFaults.Load() > 0:
+		return Effect{Status: http.StatusInternalServerError}
 	case kind == "slow":
 		return Effect{Delay: time.Second, IsHarmful: true}
 	}

@@ -49,6 +49,9 @@ func eventKinds() map[string]eventKind {
 		// Story.drawLostColor draws this.
 		"cut-color": {happen: (*world).cutColor},
 
+		// Only named stories have this.
+		"zone": {happen: (*world).failZone},
+
 		// Story.drawRefusals draws these.
 		"throttle":   {happen: (*world).throttle},
 		"slow-login": {happen: func(w *world, e Event) { w.raiseFor(&w.nacos.admission.slowLogins, e.For) }},

@@ -34,6 +34,7 @@ type host struct {
 	isRemoved     atomic.Bool
 	wasCut        atomic.Bool // from Nacos; its next process may begin with outdated rules
 	startBlockers atomic.Int64
+	zoneFaults    atomic.Int64 // events during which it has neither Nacos nor its database
 	clockOffset   atomic.Int64 // applies to jobs at once, and to the reports of the next process
 	// recoveryLeft is positive from an event until a process has worked for recoveryTime. A deployment is no event.
 	recoveryLeft atomic.Int64

@@ -72,7 +72,7 @@ func (j *judge) onGreenWithdrawn(before *sdk.Channel) {
 	w := j.world
 	hasNewCode := func(h *host) bool { return h.color == sdk.Blue && h.installed.Load() == newVersion }
 	mayLackOldCode := j.isOldCodeReplaced || before.StageOf(sdk.Green) == sdk.Out || w.Deploy == deployNothing ||
-		slices.ContainsFunc([]string{"kill", "stop", "lose", "scale-in", "cut", "cut-color", "flap", "replace"}, w.hasEvent)
+		slices.ContainsFunc([]string{"kill", "stop", "lose", "scale-in", "cut", "cut-color", "zone", "flap", "replace"}, w.hasEvent)
 	if !mayLackOldCode && slices.ContainsFunc(w.fleet.find(""), hasNewCode) {
 		j.breaks(quick, "blue gets all traffic with the new code, although green runs the old code")
 	}

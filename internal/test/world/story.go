@@ -176,6 +176,9 @@ func (s Story) validate() error {
 		if e.Kind == "old" {
 			problems = append(problems, checkOneOf("fault of the old code", e.Target, oldKinds))
 		}
+		if e.Kind == "zone" {
+			problems = append(problems, checkOneOf("colour of the zone", zoneColor(e.Target).String(), []string{"blue", "green"}))
+		}
 		if e.Kind == "bad" {
 			problems = append(problems, checkOneOf("bad code", parseBadCode(e.Target).kind, slices.Concat(badKinds, loadKinds, undoneKinds, faintKinds)))
 		}
