@@ -12,6 +12,8 @@ const (
 	// maxLossDelay is how long Nacos may still list a process after a fault. It needs three minutes if the fault also
 	// hits the server of that process. Failures that have begun earlier have another cause.
 	maxLossDelay = 4 * time.Minute
+	// maxProbeInterval ends the backoff of the probes.
+	maxProbeInterval = 30 * time.Second
 	// callsPerProbe limits the part of the calls that are probes, for a caller with little traffic.
 	callsPerProbe = 20
 	// lostColorMemory is how long the score of a lost colour lasts without any call for that colour.
@@ -87,9 +89,11 @@ func (h *colorHealth) isKnownToFail(now time.Time) bool {
 	return h.isFailing() && now.Sub(h.lastFailure) < faultMemory
 }
 
-// takeProbe reports whether the next call is a probe. A probe that has succeeded is followed by another one at once.
+// takeProbe reports whether the next call is a probe. Each probe risks the request of a user, so the interval doubles
+// while they fail. A probe that has succeeded is followed by another one at once.
 func (h *colorHealth) takeProbe(now time.Time, calls Counts) bool {
-	isDue := now.Sub(h.probeAt) >= probeInterval && h.divertedSinceProbe >= callsPerProbe-1
+	interval := min(max(h.probeAt.Sub(h.failingSince), probeInterval), maxProbeInterval)
+	isDue := now.Sub(h.probeAt) >= interval && h.divertedSinceProbe >= callsPerProbe-1
 	if !isDue && (calls.Ended == 0 || calls.Failed > 0) {
 		return false
 	}

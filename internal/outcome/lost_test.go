@@ -14,7 +14,8 @@ type lostColorCase struct {
 	isOtherDisabled  bool
 	callInterval     int // 0: ten calls a second
 	// The part of the calls that the colour gets from the second checkAt on, in percent.
-	checkAt, least, most int
+	checkAt     int
+	least, most float64
 }
 
 func between(from, to int) func(int, int) bool {
@@ -56,22 +57,23 @@ func TestLostColourGetsCallsOnlyWhileItServesThem(t *testing.T) {
 	const never = 9999
 	for name, c := range map[string]lostColorCase{
 		"it works":                      {lostAt: 30, fails: between(0, 0), least: 100, most: 100},
-		"it fails before Nacos notices": {lostAt: 30, fails: between(10, never), checkAt: 31, least: 3, most: 4},
-		"Nacos needs three minutes":     {lostAt: 200, fails: between(10, never), checkAt: 201, least: 3, most: 4},
-		"it fails long after the loss":  {lostAt: 30, fails: between(900, never), checkAt: 903, least: 3, most: 4},
+		"it fails before Nacos notices": {lostAt: 30, fails: between(10, never), checkAt: 31, least: 0.3, most: 0.4},
+		"Nacos needs three minutes":     {lostAt: 200, fails: between(10, never), checkAt: 201, least: 0.3, most: 0.4},
+		"it fails long after the loss":  {lostAt: 30, fails: between(900, never), checkAt: 903, least: 0.3, most: 0.4},
 		"it has failed before the loss": {lostAt: 300, fails: between(0, never), least: 100, most: 100},
 		"it fails, but Nacos lists it":  {lostAt: never, fails: between(10, never), least: 100, most: 100},
 		"half of its calls fail":        {lostAt: 30, fails: func(_, call int) bool { return call%2 == 0 }, least: 100, most: 100},
+		"it recovers soon":              {lostAt: 30, fails: between(28, 32), checkAt: 41, least: 100, most: 100},
 		"it pauses for a second":        {lostAt: 30, fails: between(50, 51), least: 100, most: 100},
-		"it recovers":                   {lostAt: 30, fails: between(10, 100), checkAt: 109, least: 100, most: 100},
+		"it recovers":                   {lostAt: 30, fails: between(10, 100), checkAt: 136, least: 100, most: 100},
 		"the other colour is disabled":  {lostAt: 30, fails: between(10, never), isOtherDisabled: true, least: 100, most: 100},
 		"the other colour fails too":    {lostAt: 30, fails: between(10, never), otherFail: between(10, never), checkAt: 31, least: 88, most: 95},
-		"the other colour recovers":     {lostAt: 30, fails: between(10, never), otherFail: between(10, 500), checkAt: 531, least: 3, most: 4},
+		"the other colour recovers":     {lostAt: 30, fails: between(10, never), otherFail: between(10, 500), checkAt: 531, least: 0.3, most: 0.4},
 		"a call every 3 s":              {lostAt: 30, fails: between(10, never), callInterval: 3, checkAt: 40, least: 4, most: 5},
 		"a call every 40 s":             {lostAt: 30, fails: between(10, never), callInterval: 40, checkAt: 440, least: 2, most: 5},
 	} {
-		if got := c.percentOnColor(); got < float64(c.least) || got > float64(c.most) {
-			t.Errorf("%s: the colour got %.1f %% of the calls, want %d to %d %%", name, got, c.least, c.most)
+		if got := c.percentOnColor(); got < c.least || got > c.most {
+			t.Errorf("%s: the colour got %.2f %% of the calls, want %v to %v %%", name, got, c.least, c.most)
 		}
 	}
 }

@@ -30,10 +30,10 @@ func callFailingGreen(t *testing.T, s *Service) (tried string) {
 func TestLostColourThatFailsGetsOnlyProbes(t *testing.T) {
 	for name, c := range map[string]struct {
 		change       func(*sdk.Channel)
-		probes, kept int // of 300 calls in 30 s
+		probes, kept int // of the 300 calls in the last 30 s
 	}{
-		"the other colour has no share":       {func(*sdk.Channel) {}, 10, 0},
-		"the other colour is out, but listed": {func(ch *sdk.Channel) { ch.Stage.Blue = sdk.Out }, 10, 0},
+		"the other colour has no share":       {func(*sdk.Channel) {}, 1, 0},
+		"the other colour is out, but listed": {func(ch *sdk.Channel) { ch.Stage.Blue = sdk.Out }, 1, 0},
 		"the channel allows no crossing":      {func(ch *sdk.Channel) { ch.WhenEmpty = sdk.Fail }, 0, 300},
 	} {
 		synctest.Test(t, func(t *testing.T) {
@@ -43,8 +43,8 @@ func TestLostColourThatFailsGetsOnlyProbes(t *testing.T) {
 			lost := &outcome.RecorderOf(client).LostColors
 			lost.Set(t, []outcome.LostColor{{Service: "order", Color: outcome.Color(sdk.Green), HasAlternative: true}})
 			got := map[string]int{}
-			for i := range 400 {
-				if tried := callFailingGreen(t, s); i >= 100 {
+			for i := range 900 {
+				if tried := callFailingGreen(t, s); i >= 600 {
 					got[tried]++
 				}
 				time.Sleep(100 * time.Millisecond)
