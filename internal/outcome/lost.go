@@ -44,7 +44,8 @@ type LostColors struct {
 // calledService has the calls to each colour of one service.
 type calledService [colorCount]struct {
 	succeeded, failed, diverted atomic.Int64 // since the last update
-	isAvoided, hasProbe         atomic.Bool
+	isAvoided                   atomic.Bool
+	hasProbe                    atomic.Bool // the next call goes to the colour that the other calls do not use
 	health                      colorHealth
 }
 
@@ -84,10 +85,14 @@ func (h *colorHealth) observe(now time.Time, calls Counts, diverted int64, isLos
 
 func (h *colorHealth) isFailing() bool { return !h.failingSince.IsZero() }
 
-// isKnownToFail reports whether recent calls prove the fault. A colour without a share gets no calls that could end it.
+// isKnownToFail reports whether recent calls prove the fault.
 func (h *colorHealth) isKnownToFail(now time.Time) bool {
 	return h.isFailing() && now.Sub(h.lastFailure) < faultMemory
 }
+
+// needsRetest reports whether a failing colour should get a call of the lost one, because it may work again. Without a
+// share it would get none. The call would fail anyway, so there is no backoff.
+func (h *colorHealth) needsRetest(now time.Time) bool { return now.Sub(h.lastFailure) >= probeInterval }
 
 // takeProbe reports whether the next call is a probe. Each probe risks the request of a user, so the interval doubles
 // while they fail. A probe that has succeeded is followed by another one at once.
@@ -167,10 +172,12 @@ func (l *LostColors) Update(now time.Time) {
 		}
 		for color := Color(1); color < colorCount; color++ {
 			c, other := &s[color], &s[colorCount-color]
-			isAvoided := hasAlternative[color] && c.health.hasFailedInLoss && !other.health.isKnownToFail(now)
-			if c.isAvoided.Store(isAvoided); !isAvoided {
+			shouldLeave := hasAlternative[color] && c.health.hasFailedInLoss
+			isAvoided := shouldLeave && !other.health.isKnownToFail(now)
+			if c.isAvoided.Swap(isAvoided) != isAvoided || !shouldLeave {
 				c.hasProbe.Store(false)
-			} else if c.health.takeProbe(now, calls[color]) {
+			}
+			if isAvoided && c.health.takeProbe(now, calls[color]) || shouldLeave && !isAvoided && other.health.needsRetest(now) {
 				c.hasProbe.Store(true)
 			}
 		}
@@ -211,15 +218,20 @@ func (l *LostColors) State(service string, color Color) (isFailing, isAvoided bo
 }
 
 // Admit reports whether an attempt may go to a colour. If the caller avoids the colour, Admit lets only probes pass,
-// and counts each other attempt as diverted. It does not allocate.
+// and counts each other attempt as diverted. While both colours fail, it diverts a few attempts to test the other one.
+// It does not allocate.
 func (l *LostColors) Admit(service string, color Color) (isAdmitted, isProbe bool) {
 	s := l.all()[service]
-	if s == nil || !s[color].isAvoided.Load() {
+	if s == nil {
 		return true, false
 	}
-	if s[color].hasProbe.CompareAndSwap(true, false) {
+	c := &s[color]
+	switch isProbe = c.hasProbe.Load() && c.hasProbe.Swap(false); {
+	case !c.isAvoided.Load():
+		return !isProbe, false
+	case isProbe:
 		return true, true
 	}
-	s[color].diverted.Add(1)
+	c.diverted.Add(1)
 	return false, false
 }

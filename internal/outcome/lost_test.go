@@ -67,8 +67,8 @@ func TestLostColourGetsCallsOnlyWhileItServesThem(t *testing.T) {
 		"it pauses for a second":        {lostAt: 30, fails: between(50, 51), least: 100, most: 100},
 		"it recovers":                   {lostAt: 30, fails: between(10, 100), checkAt: 136, least: 100, most: 100},
 		"the other colour is disabled":  {lostAt: 30, fails: between(10, never), isOtherDisabled: true, least: 100, most: 100},
-		"the other colour fails too":    {lostAt: 30, fails: between(10, never), otherFail: between(10, never), checkAt: 31, least: 88, most: 95},
-		"the other colour recovers":     {lostAt: 30, fails: between(10, never), otherFail: between(10, 500), checkAt: 531, least: 0.3, most: 0.4},
+		"the other colour fails too":    {lostAt: 30, fails: between(10, never), otherFail: between(10, never), checkAt: 31, least: 97, most: 98},
+		"the other colour recovers":     {lostAt: 30, fails: between(10, never), otherFail: between(10, 500), checkAt: 510, least: 0.3, most: 0.4},
 		"a call every 3 s":              {lostAt: 30, fails: between(10, never), callInterval: 3, checkAt: 40, least: 4, most: 5},
 		"a call every 40 s":             {lostAt: 30, fails: between(10, never), callInterval: 40, checkAt: 440, least: 2, most: 5},
 	} {
