@@ -24,6 +24,9 @@ func processRows() []Row {
 		{"processes/restarted before the deployment", httpChain, restartBeforeDeployment, false},
 		{"processes/crashed twice", httpChain, crashTwice, false},
 		{"processes/rolled back just after an outage", httpChain, rollBackAfterOutage, false},
+		{"processes/zone fault with dubbo", chainOf(script.Dubbo), failZoneOfOldCode, true},
+		{"processes/zone fault with grpc", chainOf(script.GRPC), failZoneOfOldCode, false},
+		{"processes/zone fault with http", chainOf(script.HTTP), failZoneOfOldCode, false},
 	}
 }
 

@@ -88,8 +88,9 @@ type unit struct {
 	machine        *machine
 	role           script.Role
 	color, address string
-	host           string       // "": this machine
-	version        atomic.Value // of the last start; "": it does not run
+	host           string                 // "": this machine
+	version        atomic.Value           // of the last start; "": it does not run
+	nacosAddress   atomic.Pointer[string] // of its next process; nil: that of the machine
 	isCrashing     atomic.Bool
 	starts         atomic.Int64 // on request
 
@@ -152,6 +153,9 @@ func (u *unit) runOnce(ctx context.Context, version string) {
 	}
 	cmd.Env = append(cmd.Env, roleVariable(role), versionPrefix+version, "BLUE_GREEN_COLOR="+u.color, "BLUE_GREEN_SERVICE="+role.Name,
 		"LISTEN="+u.address, "NAME="+role.Name+"/"+version, "BLUE_GREEN_INTENDED="+role.Intends)
+	if address := u.nacosAddress.Load(); address != nil {
+		cmd.Env = append(cmd.Env, nacosAddressPrefix+*address)
+	}
 	cmd.Cancel = func() error {
 		if m.t.Context().Err() != nil || u.isCrashing.Load() {
 			return cmd.Process.Kill()
