@@ -59,7 +59,8 @@ func TestFixReplacesAReleaseInWhichAServiceHasCrashed(t *testing.T) {
 	skipUnlessSoak(t)
 	s, v1 := startAdoptedShop(t, manualRampPlan)
 	v2 := v1.withTag("v2", "order")
-	fixed := v2.withTag("v2", "payment")
+	fixed, onlyFix := v2.withTag("v2", "payment"), v1.withTag("v2", "payment")
+	s.appliedCode[onlyFix.expectedCodeOnPath()] = true
 	s.apply(v2)
 	s.awaitState("Ramping", "waiting", "")
 	s.disturb(func() {
@@ -67,6 +68,9 @@ func TestFixReplacesAReleaseInWhichAServiceHasCrashed(t *testing.T) {
 		s.apply(fixed)
 		s.awaitState("Redeploying", "", "")
 	})
+	s.awaitState("Ramping", "waiting", "blue=25% green=75%") // order has not skipped its ramp
+	s.awaitServed(onlyFix, fixed)
+	s.act("promote")
 	s.awaitIdle(fixed, "completed")
 }
 

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 
+	"k8s.io/apimachinery/pkg/api/meta"
+
 	"github.com/bluegreen-go/bluegreen/controller/api/v1alpha1"
 )
 
@@ -95,6 +97,8 @@ func TestThreeTeams(t *testing.T) {
 	c.revertInTheRamp()
 	c.abortForOneTeam()
 	c.revertAnEarlierRelease()
+	c.failForOneTeam()
+	c.outdateTheCRD()
 	t.Logf("the events of order:\n%s", c.kubectl("events", "--for", "deployment/order"))
 }
 
@@ -137,7 +141,7 @@ func (c *teams) abortForOneTeam() {
 
 	c.awaitStates("Current Rejected InRelease") // search continues without a push
 	c.awaitServed(good)
-	c.awaitEvent("payment", "Stopped", "the gate has found its fault")
+	c.awaitEvent("payment", "Stopped", "for its own fault")
 	if out, err := c.runPipeline("payment"); err == nil || !strings.Contains(out, "taken back") {
 		c.t.Errorf("the pipeline of payment: got the error %v and %q, want a failure with its reason", err, out)
 	}
@@ -161,4 +165,44 @@ func (c *teams) revertAnEarlierRelease() {
 	c.awaitServed(before, before.withTag("v1", "order"))
 	c.act("promote")
 	c.awaitStates("Current InRelease Invalid") // the interrupted change follows by itself
+}
+
+func (c *teams) failForOneTeam() {
+	c.push("payment", "missing")
+	c.awaitState("Deploying", "failed", "")
+	c.push("order", "v2")
+	c.awaitStates("InRelease Rejected Invalid")
+	c.awaitEvent("payment", "Stopped", "for its own fault; fix or revert it; release "+c.awaitRejection("missing-").Release+" was replaced after it had failed")
+
+	c.push("payment", "v3-failing") // the gate has aborted it, and no other version was accepted since
+	c.awaitRejection("v3-failing-")
+	c.awaitStates("InRelease Rejected Invalid")
+}
+
+// awaitRejection waits until the only rejected change has a version with the prefix.
+func (c *teams) awaitRejection(prefix string) v1alpha1.RejectedChange {
+	c.t.Helper()
+	return c.awaitChannel(channelName, "only "+prefix+" is rejected", func(ch *v1alpha1.Channel) bool {
+		return len(ch.Status.Rejected) == 1 && strings.HasPrefix(ch.Status.Rejected[0].Version, prefix)
+	}).Status.Rejected[0]
+}
+
+func (c *teams) outdateTheCRD() {
+	c.announce("the CRD lacks fields")
+	const remove = `{"op": "remove", "path": "/spec/versions/0/schema/openAPIV3Schema/properties/%s"}`
+	c.kubectl("patch", "crd", "channels."+v1alpha1.Group, "--type=json", "-p",
+		fmt.Sprintf("["+remove+","+remove+"]", "spec/properties/secrets", "status/properties/services/items/properties/previous"))
+	c.killLeader() // a controller checks the CRD when it starts
+	const want = "the CRD lacks spec.secrets, status.services.previous"
+	c.awaitCondition(v1alpha1.ConditionOutdatedCRD, want)
+	c.Await("the Channel has a warning", func() error {
+		if got := c.kubectl("get", "events", "--field-selector=type=Warning,reason=OutdatedCRD"); !strings.Contains(got, want) {
+			return fmt.Errorf("got %q", got)
+		}
+		return nil
+	})
+	c.kubectl("apply", "-f", chartDir+"/crds")
+	c.awaitChannel(channelName, "the CRD is up to date", func(ch *v1alpha1.Channel) bool {
+		return meta.IsStatusConditionFalse(ch.Status.Conditions, v1alpha1.ConditionOutdatedCRD)
+	})
 }

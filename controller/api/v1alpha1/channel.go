@@ -61,6 +61,7 @@ const (
 	ConditionUnrouted    = "Unrouted"    // callers of a Service cannot follow the colours
 	ConditionUnpinned    = "Unpinned"    // pods of one version may run different images
 	ConditionUnscraped   = "Unscraped"   // a ServiceMonitor sees only one colour during a release
+	ConditionOutdatedCRD = "OutdatedCRD" // the cluster's definition of Channel lacks fields of this controller
 )
 
 // Channel is a group of Deployments that are released together. Its name is the name of the channel
@@ -102,8 +103,7 @@ type ChannelStatus struct {
 	Verdict string `json:"verdict,omitempty"`
 	// Blockers lists the first ten reasons why the channel waits.
 	Blockers []string `json:"blockers,omitempty"`
-	// RevertedRelease names a release that was taken back, and whose code has left the templates
-	// since. If that code returns, it is released again.
+	// RevertedRelease names a release that was taken back, and of which Rejected has no change.
 	RevertedRelease string             `json:"revertedRelease,omitempty"`
 	Conditions      []metav1.Condition `json:"conditions,omitempty"`
 	// InterruptedRelease names a release that the controller has taken back because templates have changed. Its
@@ -117,10 +117,14 @@ type ChannelStatus struct {
 	Templates []TemplateStatus `json:"templates,omitempty"`
 	// Rejected lists the changes in the templates that releases leave out.
 	Rejected []RejectedChange `json:"rejected,omitempty"`
+	// RejectedEarlier lists the last 100 rejected changes that have left the templates. Such a change is rejected
+	// again if it returns before another version of its service is accepted.
+	RejectedEarlier []RejectedChange `json:"rejectedEarlier,omitempty"`
 }
 
 // RejectedChange is a change of one service that was aborted or rolled back. It is released again after the
-// action retry, or when its cause gets another template. A new template of the service itself also ends it.
+// action retry, or after another version of the service is accepted. If another service is the cause, a new template
+// of either service ends the rejection.
 type RejectedChange struct {
 	Service string `json:"service"`
 	// Version is the rejected version; "" if the release has removed the service.
@@ -129,7 +133,7 @@ type RejectedChange struct {
 	KeptVersion string `json:"keptVersion,omitempty"`
 	Release     string `json:"release"`
 	Reason      string `json:"reason,omitempty"`
-	// Cause is the changed service in which the gate has found the fault; "" if it has named none.
+	// Cause is the changed service in which the gate or a failed step has found the fault; "" if none is known.
 	Cause string `json:"cause,omitempty"`
 }
 

@@ -17,6 +17,7 @@ func (c *Channel) DeepCopy() *Channel {
 	out.Status.Templates = slices.Clone(c.Status.Templates)
 	out.Status.Services = slices.Clone(c.Status.Services)
 	out.Status.Rejected = slices.Clone(c.Status.Rejected)
+	out.Status.RejectedEarlier = slices.Clone(c.Status.RejectedEarlier)
 	out.Status.Conditions = slices.Clone(c.Status.Conditions)
 	return &out
 }

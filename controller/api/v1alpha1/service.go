@@ -12,6 +12,16 @@ const (
 	ServiceInvalid   ServiceState = "Invalid"   // the template cannot be used, so the running version stays
 )
 
+// Turn is the place of a change in the order of releases after its release has failed. Other changes have none.
+type Turn string
+
+// The turns of a change.
+const (
+	TurnLater Turn = "Later" // its release has failed for no known service, so other changes go first
+	TurnNext  Turn = "Next"  // it has waited for another release, and goes before the new changes of its rank
+	TurnAlone Turn = "Alone" // it is a removal that was refused, and gets a release of its own
+)
+
 // ServiceStatus is the state of one service. A version is "" if the service has none.
 type ServiceStatus struct {
 	Name  string       `json:"name"`
@@ -24,6 +34,8 @@ type ServiceStatus struct {
 	Message string `json:"message,omitempty"`
 	// Interruptions counts the releases that changes of the template have stopped since the last accepted release.
 	Interruptions int32 `json:"interruptions,omitempty"`
+	// Turn is set if the wanted version is tried again after a failed release.
+	Turn Turn `json:"turn,omitempty"`
 
 	// Calls, Failed, Verdict and Note are the columns of "bluegreen status" for the last release. They are empty if
 	// that release had another version than the wanted one.

@@ -38,6 +38,9 @@ type Pod struct {
 	IsStuck bool
 	// IsBroken means that the program cannot start or does not stay up. The pod may be ready for a moment.
 	IsBroken bool
+	// HasFailed means that the pod is not ready, and that a start of a container has failed. Unlike IsStuck, it stays
+	// true while Kubernetes tries again.
+	HasFailed bool
 	// IsCordoned means that the node of the pod takes no new pods, as during a drain.
 	IsCordoned bool
 }
@@ -123,6 +126,7 @@ func (out *Pod) setNotReadyProblem(p *corev1.Pod, now time.Time) {
 		out.Problem = "running, but not ready"
 	}
 	for _, c := range slices.Concat(p.Status.InitContainerStatuses, p.Status.ContainerStatuses) {
+		out.HasFailed = out.HasFailed || c.RestartCount > 0 || c.State.Waiting != nil && c.State.Waiting.Reason == "ErrImagePull"
 		if w := c.State.Waiting; w != nil && w.Reason != "PodInitializing" && !out.IsStuck {
 			out.Problem = "container " + c.Name + ": " + joinReasonAndMessage(cmp.Or(w.Reason, "waiting"), w.Message)
 			out.IsStuck = slices.Contains(stuckReasons, w.Reason)

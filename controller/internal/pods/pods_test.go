@@ -46,6 +46,27 @@ func TestDescribeSaysWhyAPodIsMissingAndWhetherItMayRun(t *testing.T) {
 	}
 }
 
+func TestPodHasFailedAlsoWhileKubernetesTriesAgain(t *testing.T) {
+	waiting := func(reason string) corev1.ContainerState {
+		return corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{Reason: reason}}
+	}
+	running := corev1.ContainerState{Running: &corev1.ContainerStateRunning{}}
+	for name, c := range map[string]struct {
+		status corev1.ContainerStatus
+		want   bool
+	}{
+		"first pull":   {corev1.ContainerStatus{State: waiting("ContainerCreating")}, false},
+		"first start":  {corev1.ContainerStatus{State: running}, false},
+		"failed pull":  {corev1.ContainerStatus{State: waiting("ErrImagePull")}, true},
+		"second start": {corev1.ContainerStatus{State: running, RestartCount: 1}, true},
+	} {
+		pod := &corev1.Pod{Spec: corev1.PodSpec{Containers: []corev1.Container{{}}}, Status: corev1.PodStatus{ContainerStatuses: []corev1.ContainerStatus{c.status}}}
+		if got := Describe(pod, "order", false, time.Unix(1000, 0)).HasFailed; got != c.want {
+			t.Errorf("%s: got %v, want %v", name, got, c.want)
+		}
+	}
+}
+
 func TestDescribeSkipsAnInjectedSidecarAndFindsAFlappingProgram(t *testing.T) {
 	start := metav1.NewTime(time.Unix(1000, 0))
 	pod := &corev1.Pod{

@@ -24,6 +24,7 @@ const minReadyTime = 10 * time.Second
 // release.
 func (p *pass) changeMembers(ctx context.Context) error {
 	if !p.state.IsIdle() || p.hasSteered {
+		p.leftAt = nil
 		return nil
 	}
 	err := p.returnTemplates(ctx)
@@ -42,6 +43,30 @@ func (p *pass) changeMembers(ctx context.Context) error {
 // isAdoptionStopped reports whether the template of a service has become invalid before the service has joined the channel.
 func (p *pass) isAdoptionStopped(s *cluster.Service) bool {
 	return s.IsAdopting() && slices.ContainsFunc(p.invalidTemplates, func(t *template) bool { return t.service == s })
+}
+
+// isReplacingPods reports whether the colours of a service and its own pods are taking each other's place. That ends
+// soon, and even a fix waits for it: a release could meet pods without a colour, or have the wrong list of services.
+func (p *pass) isReplacingPods() bool {
+	return p.state.IsIdle() && slices.ContainsFunc(p.view.SortedServices(), func(s *cluster.Service) bool {
+		if s.IsAdopting() { // the view may be older than the end of the adoption
+			return slices.Contains(p.adopted, s.Name) && !p.isAdoptionStopped(s)
+		}
+		if s.Template == nil || s.Template.Spec.Paused && len(s.Template.Pods) == 0 {
+			return false
+		}
+		shortage := s.Template.Shortage(s.Template.Replicas(), "", 0)
+		return shortage == nil || !shortage.IsStuck
+	})
+}
+
+// suspendAdoptions takes the services whose adoption has not ended out of the channel in Nacos. Their pods
+// without a colour would block the release that begins. [pass.adopt] adds them again after it.
+func (p *pass) suspendAdoptions(ctx context.Context) error {
+	if !p.state.IsIdle() {
+		return nil
+	}
+	return p.editServices(ctx, nil, namesOf(slices.DeleteFunc(p.view.SortedServices(), func(s *cluster.Service) bool { return !s.IsAdopting() })))
 }
 
 // checkNewServices invalidates each new template whose service has processes elsewhere.
@@ -69,7 +94,7 @@ func (p *pass) adopt(ctx context.Context) error {
 	if len(adopted) == 0 {
 		return nil
 	}
-	p.isAdopting = true
+	p.isAdopting, p.adopted = true, nil
 	reports, err := p.session.Reports(ctx, p.state)
 	if err != nil {
 		return fmt.Errorf("cannot read the reports in Nacos: %w", err)
@@ -97,6 +122,7 @@ func (p *pass) adopt(ctx context.Context) error {
 		p.waits = append(p.waits, fmt.Sprintf("service %s has no SDK, and no guard reports for it yet; the Helm value guard.channels must list %s", external[0].Identity.Service, p.object.Name))
 		return p.applyAdopted(ctx, adopted, true)
 	}
+	p.adopted = services
 	for _, t := range adopted { // before the mark is removed, so that no later change bypasses a release
 		if err := p.scope.PauseTemplate(ctx, t.Deployment); err != nil {
 			return err
@@ -174,13 +200,19 @@ func (t *template) adoptionShortages(reports []sdk.Report, scale cluster.Scale) 
 // these are ready, the services leave the channel and their colours are deleted.
 func (p *pass) returnTemplates(ctx context.Context) error {
 	leaving := slices.DeleteFunc(p.view.SortedServices(), func(s *cluster.Service) bool { return !p.isLeaving(s) })
-	if len(leaving) == 0 {
+	earlier := p.leftAt
+	if p.leftAt = map[string]time.Time{}; len(leaving) == 0 {
 		return nil
 	}
 	p.isReturning = true
 	var shortages []cluster.Shortage
 	for _, s := range leaving {
 		if s.Template == nil {
+			continue
+		}
+		// A tool that prunes changes the Channel first, and then deletes the Deployment.
+		if p.leftAt[s.Name] = cmp.Or(earlier[s.Name], time.Now()); s.Template.Spec.Paused && time.Since(p.leftAt[s.Name]) < p.collectTime() {
+			shortages = append(shortages, cluster.Shortage{Text: "Deployment " + s.TemplateName + " has left the Channel; it runs its own pods after spec.collect, unless it is deleted"})
 			continue
 		}
 		if err := p.scope.ResumeTemplate(ctx, s.Template); err != nil {

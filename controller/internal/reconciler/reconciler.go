@@ -63,6 +63,10 @@ type channel struct {
 	collector collector
 	syncTimer syncTimer
 	status    statusWriter
+	// adopted lists the services whose adoption has ended last.
+	adopted []string
+	// leftAt has the time since which each service waits for its return.
+	leftAt map[string]time.Time
 	// selectorChangedAt is the last time at which a Service had to change its colour.
 	selectorChangedAt     time.Time
 	frontendReports       reportCache
@@ -140,6 +144,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 	if p.isRemoved {
 		return reconcile.Result{}, client.IgnoreNotFound(r.editFinalizers(ctx, object, controllerutil.RemoveFinalizer))
 	}
+	c.status.checkCRD(ctx, object)
 	if err := c.status.write(ctx, object, &p.findings); client.IgnoreNotFound(err) != nil {
 		r.Session.Logger.Warn("cannot write the status", "channel", req.String(), "error", err)
 	}

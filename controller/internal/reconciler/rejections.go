@@ -20,22 +20,28 @@ import (
 // memoryOf returns the part of a status that decisions depend on. Nacos has only the last release, and a
 // rejection must outlast the releases of other services.
 func memoryOf(s *v1alpha1.ChannelStatus) release.Memory {
-	m := release.Memory{Rejected: s.Rejected, RevertedRelease: s.RevertedRelease, InterruptedRelease: s.InterruptedRelease, History: map[string]release.History{}}
+	m := release.Memory{
+		Rejected: s.Rejected, RejectedEarlier: s.RejectedEarlier, RevertedRelease: s.RevertedRelease, InterruptedRelease: s.InterruptedRelease,
+		History: map[string]release.History{},
+	}
 	for _, row := range s.Services {
-		m.History[row.Name] = release.History{Running: row.Running, Previous: row.Previous, Interruptions: row.Interruptions}
+		m.History[row.Name] = release.History{Running: row.Running, Previous: row.Previous, Interruptions: row.Interruptions, Wanted: row.Wanted, Turn: row.Turn}
 	}
 	return m
 }
 
 // fillMemory writes the rejections into a status. The history is a part of [findings.services].
 func (w *statusWriter) fillMemory(s *v1alpha1.ChannelStatus) {
-	s.Rejected, s.RevertedRelease, s.InterruptedRelease = slices.Clone(w.memory.Rejected), w.memory.RevertedRelease, w.memory.InterruptedRelease
+	s.Rejected, s.RejectedEarlier = slices.Clone(w.memory.Rejected), slices.Clone(w.memory.RejectedEarlier)
+	s.RevertedRelease, s.InterruptedRelease = w.memory.RevertedRelease, w.memory.InterruptedRelease
 }
 
 // storeMemory writes the rejections at once. Call it before a step after which another controller could not find them.
 func (w *statusWriter) storeMemory(ctx context.Context, object *v1alpha1.Channel) error {
 	m := w.memory
-	patch, err := json.Marshal(map[string]any{"status": map[string]any{"rejected": m.Rejected, "revertedRelease": m.RevertedRelease, "interruptedRelease": m.InterruptedRelease}})
+	patch, err := json.Marshal(map[string]any{"status": map[string]any{
+		"rejected": m.Rejected, "rejectedEarlier": m.RejectedEarlier, "revertedRelease": m.RevertedRelease, "interruptedRelease": m.InterruptedRelease,
+	}})
 	stored := &v1alpha1.Channel{ObjectMeta: metav1.ObjectMeta{Namespace: object.Namespace, Name: object.Name}}
 	if err == nil {
 		err = w.client.Status().Patch(ctx, stored, client.RawPatch(types.MergePatchType, patch))
@@ -44,7 +50,7 @@ func (w *statusWriter) storeMemory(ctx context.Context, object *v1alpha1.Channel
 	case err != nil:
 		return fmt.Errorf("cannot store the rejected changes in the status: %w", err)
 	case len(stored.Status.Rejected) != len(m.Rejected): // Helm does not upgrade the definition
-		return errors.New("cannot store the rejected changes, because the definition of Channel lacks status.rejected; run kubectl apply -f deploy/helm/bluegreen/crds")
+		return errors.New("cannot store the rejected changes, because the definition of Channel lacks status.rejected; " + adviceApplyCRD)
 	}
 	w.fillMemory(&w.last)
 	return nil
@@ -54,24 +60,31 @@ func (w *statusWriter) storeMemory(ctx context.Context, object *v1alpha1.Channel
 func (p *pass) recordRejections(ctx context.Context) {
 	m := p.status.memory.Follow(p.state.Progress, func() release.Blame { return p.findBlame(ctx) })
 	if p.state.IsIdle() {
-		m.Rejected = m.Rejected.NotRunning(p.view.Code())
+		m = m.FollowColors(p.view.Code())
 	}
 	p.status.memory = m
 	p.findRejected()
 }
 
-// findBlame says why the last release was taken back. Without the reports, each service counts as connected to the cause.
+// findBlame says why the last release was taken back.
 func (p *pass) findBlame(ctx context.Context) release.Blame {
 	rec := p.state.Record
-	blame := release.Blame{Reason: shorten(describeTakeBack(rec))}
-	if rec.Facts.Cause == nil || !wasAbortedByGate(rec) || p.state.Channel == nil {
+	if rec.Facts.Cause == nil || !wasAbortedByGate(rec) {
+		return release.Blame{Reason: shorten(describeTakeBack(rec))}
+	}
+	return p.blameService(ctx, rec.Facts.Cause.Service, describeTakeBack(rec))
+}
+
+// blameService returns the blame for a fault of the service. Without the reports, each service counts as connected to it.
+func (p *pass) blameService(ctx context.Context, service, reason string) release.Blame {
+	blame := release.Blame{Reason: shorten(reason), Cause: service}
+	if p.state.Channel == nil {
 		return blame
 	}
-	blame.Cause = rec.Facts.Cause.Service
 	if reports, err := p.session.Store.ChannelReports(ctx, p.state.Channel); err != nil {
-		p.warn(fmt.Errorf("cannot tell which services are connected to %s: %w", blame.Cause, err))
+		p.warn(fmt.Errorf("cannot tell which services are connected to %s: %w", service, err))
 	} else {
-		blame.Unconnected = run.UnconnectedServices(p.state.Channel, blame.Cause, reports)
+		blame.Unconnected = run.UnconnectedServices(p.state.Channel, service, reports)
 	}
 	return blame
 }
@@ -79,21 +92,17 @@ func (p *pass) findBlame(ctx context.Context) release.Blame {
 // findRejected selects the rejections that apply to the present templates.
 func (p *pass) findRejected() {
 	s := p.situation()
-	p.rejected = s.Memory.Rejected.StillIn(s.Templates, s.Invalid)
-}
-
-// keepRejections forgets all other rejections.
-func (p *pass) keepRejections(kept release.Rejections) {
-	p.status.memory, p.rejected = p.status.memory.Keep(kept, p.state.Progress), kept
+	p.rejected = s.Memory.RejectionsIn(s.Templates, s.Invalid)
 }
 
 // retriesRejections reports whether the action retry ends all rejections. Otherwise it is an input to the last release.
 func (p *pass) retriesRejections() bool {
 	last, rec := p.state.Progress, p.state.Record
+	hasRejections := len(p.rejected)+len(p.status.memory.RejectedEarlier) > 0
 	if p.state.IsIdle() {
-		return len(p.rejected) > 0 || rec != nil && rec.State.Status == run.GivenUp
+		return hasRejections || rec != nil && rec.State.Status == run.GivenUp
 	}
-	return len(p.rejected) > 0 && last.IsRunning() && !last.IsTakenBack() && last.State.Status != run.Failed
+	return hasRejections && last.IsRunning() && !last.IsTakenBack() && last.State.Status != run.Failed
 }
 
 // isRejected reports whether the template of a service has a change that was taken back.
@@ -131,6 +140,8 @@ func describeRejections(all release.Rejections) (texts []string) {
 		for _, c := range all {
 			switch {
 			case c.Release != all[0].Release:
+			case release.IsRefusedRemoval(c):
+				changes = append(changes, "the removal of "+c.Service+" (it is tried again after the next accepted release)")
 			case c.Version == "":
 				changes = append(changes, "the removal of "+c.Service)
 			default:

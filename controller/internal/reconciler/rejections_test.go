@@ -8,6 +8,7 @@ import (
 	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/bluegreen-go/bluegreen/control/run"
@@ -81,5 +82,24 @@ func TestDeployNowLeavesRejectedCodeOut(t *testing.T) {
 		f.act("abort")
 		f.act(v1alpha1.ActionDeployNow)
 		f.checkColors("2×order:v1 2×order:v1")
+	})
+}
+
+func TestRejectedVersionStaysRejectedWhenItsTemplateReturns(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := beginRelease(t)
+		f.act("abort")
+		f.push("v3")
+		if got := f.reconcileFor(2 * defaultCollect); len(got.Rejected) != 0 || len(got.RejectedEarlier) != 1 {
+			t.Fatalf("got the status %+v, want only an earlier rejection", got)
+		}
+		f.reconciler.forget(client.ObjectKeyFromObject(f.object()))
+		f.push("v2")
+		if got := f.reconcileFor(time.Minute); len(got.Rejected) != 1 || len(got.RejectedEarlier) != 0 || got.Phase != phaseIdle {
+			t.Fatalf("got the status %+v, want an idle channel with one rejection", got)
+		}
+		f.checkService(v1alpha1.ServiceRejected, corev1.ConditionFalse, "was taken back")
+		f.act("retry")
+		f.checkService(v1alpha1.ServiceInRelease, corev1.ConditionUnknown, "version v2-")
 	})
 }

@@ -83,7 +83,7 @@ func (p *pass) describeServices(table release.Table) []v1alpha1.ServiceStatus {
 		}
 		row := v1alpha1.ServiceStatus{
 			Name: s.Name, State: s.State, Running: s.Running, Previous: s.Previous, Wanted: s.Wanted,
-			Interruptions: s.Interruptions, Message: shorten(p.resultOf(s, t).message),
+			Interruptions: s.Interruptions, Turn: s.Turn, Message: shorten(p.resultOf(s, t).message),
 		}
 		for _, r := range cmp.Or(account, &timeline.Timeline{}).Services.Rows {
 			if r.Name == s.Name && r.To == s.Wanted {
@@ -188,10 +188,12 @@ func (p *pass) describeWait(s release.Service) string {
 // describeRejection tells a team whose fault the stop was, and what ends it.
 func describeRejection(c *v1alpha1.RejectedChange) string {
 	advice := "this template was taken back, and no service is known to be the cause; change or revert the template"
-	switch c.Cause {
-	case "":
-	case c.Service:
-		advice = "this template was taken back, because the gate has found its fault; fix or revert it"
+	switch {
+	case c.Cause == "":
+	case release.IsRefusedRemoval(*c):
+		advice = "the removal was refused; it is tried again after the next accepted release"
+	case c.Cause == c.Service:
+		advice = "this template was taken back for its own fault; fix or revert it"
 	default:
 		advice = "this template was taken back for a fault of " + c.Cause + ", to which calls or messages connect it; it continues when " + c.Cause + " is fixed or reverted"
 	}

@@ -38,6 +38,7 @@ type statusWriter struct {
 	warnings  []string
 	incidents map[string]string // the last result of [findings.incidents]
 	memory    release.Memory
+	crd       crdCheck
 }
 
 // load continues from the stored status if the writer does not know the object yet.
@@ -53,6 +54,7 @@ func (w *statusWriter) write(ctx context.Context, object *v1alpha1.Channel, f *f
 	after := before.DeepCopy()
 	w.fillMemory(&after.Status)
 	f.fill(&after.Status, object.Generation)
+	w.fillCRD(&after.Status)
 	w.emitIncidents(object, f)
 	// A controller that starts must not repeat the warnings that the status shows already.
 	for _, text := range f.problems() {
@@ -77,7 +79,7 @@ func (w *statusWriter) emitProgress(object *v1alpha1.Channel, next *v1alpha1.Cha
 	if last := &w.last; next.Phase != last.Phase || next.State != last.State || next.Share != last.Share {
 		w.emit(object, corev1.EventTypeNormal, next.Phase, meta.FindStatusCondition(next.Conditions, v1alpha1.ConditionProgressing).Message)
 	}
-	for _, kind := range []string{v1alpha1.ConditionOutdated, v1alpha1.ConditionUnrouted, v1alpha1.ConditionUnpinned, v1alpha1.ConditionUnscraped} {
+	for _, kind := range []string{v1alpha1.ConditionOutdated, v1alpha1.ConditionUnrouted, v1alpha1.ConditionUnpinned, v1alpha1.ConditionUnscraped, v1alpha1.ConditionOutdatedCRD} {
 		if c := meta.FindStatusCondition(next.Conditions, kind); c != nil && c.Status == metav1.ConditionTrue && !meta.IsStatusConditionTrue(w.last.Conditions, c.Type) {
 			w.emit(object, corev1.EventTypeWarning, c.Reason, c.Message)
 		}

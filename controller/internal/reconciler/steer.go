@@ -19,6 +19,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/controller/internal/cluster"
 	"github.com/bluegreen-go/bluegreen/controller/internal/release"
 	"github.com/bluegreen-go/bluegreen/controller/internal/session"
+	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 // steerRelease keeps the release running, and begins, replaces or takes back a release when the
@@ -36,7 +37,7 @@ func (p *pass) steerRelease(ctx context.Context) error {
 	checkErr := p.checkNewServices(ctx) // it must not delay an abort
 	isCollected := p.collector.isCollected(p.situation(), p.collectTime())
 	if isCollected {
-		p.keepRejections(p.rejected)
+		p.status.memory = p.status.memory.Collect(p.situation())
 	}
 	s := p.situation()
 	table, d := s.Table(), release.Decide(s)
@@ -45,31 +46,35 @@ func (p *pass) steerRelease(ctx context.Context) error {
 	switch {
 	case d.IsEmpty(), d.Begin != nil && p.plan == nil:
 		return p.continueAfterPods(ctx)
-	case !last.IsRunning() && p.isChangingMembers():
+	case p.isReplacingPods():
 		return nil
 	case !isCollected && !d.IsUrgent:
 		p.isCollecting = true
 		return nil
-	case d.Begin == nil:
-		return p.takeBack(ctx, d)
-	case checkErr != nil:
+	case d.Begin != nil && checkErr != nil:
 		return checkErr
+	}
+	if err := p.suspendAdoptions(ctx); err != nil {
+		return err
+	}
+	if d.Begin == nil {
+		return p.takeBack(ctx, d)
 	}
 	return p.begin(ctx, s, d)
 }
 
 // situation returns what the pass knows about the services whose changes go through releases.
 func (p *pass) situation() release.Situation {
-	s := release.Situation{Templates: release.Code{}, Colors: p.view.Code(), Memory: p.status.memory}
+	s := release.Situation{Templates: release.Code{}, Colors: p.view.Code(), Memory: p.status.memory, IsChangingMembers: p.isChangingMembers()}
 	if p.state != nil {
-		s.Last = p.state.Progress
+		s.Last, s.Faulty = p.state.Progress, session.FaultyServices(p.view, p.state)
 	}
 	for _, t := range p.templates {
 		if !p.isReleased(t) {
 			continue
 		}
 		s.Templates[t.snapshot.Service] = t.snapshot.Version
-		if colors := t.asService().Colors; colors.Blue.IsDown() && colors.Green.IsDown() {
+		if p.isDown(t.asService()) {
 			s.Down = append(s.Down, t.snapshot.Service)
 		}
 	}
@@ -81,8 +86,15 @@ func (p *pass) situation() release.Situation {
 	return s
 }
 
-// isChangingMembers reports whether an adoption or a return is pending. A release would find pods
-// without a colour then.
+// isDown reports whether no colour serves the service. The pods of a colour that is out do not count.
+func (p *pass) isDown(s *cluster.Service) bool {
+	isOut := func(color sdk.Color) bool {
+		return p.state != nil && p.state.Channel != nil && p.state.Channel.StageOf(color) == sdk.Out
+	}
+	return (s.Colors.Blue.IsDown() || isOut(sdk.Blue)) && (s.Colors.Green.IsDown() || isOut(sdk.Green))
+}
+
+// isChangingMembers reports whether an adoption or a return is pending.
 func (p *pass) isChangingMembers() bool {
 	return slices.ContainsFunc(p.templates, func(t *template) bool { return !p.isReleased(t) }) ||
 		slices.ContainsFunc(p.view.SortedServices(), func(s *cluster.Service) bool {
@@ -92,21 +104,24 @@ func (p *pass) isChangingMembers() bool {
 
 // takeBack gives the last release the input of a decision.
 func (p *pass) takeBack(ctx context.Context, d release.Decision) error {
-	if len(d.Interrupters) == 0 {
-		return p.say(ctx, d.Input, "the templates have changed")
+	why, before, last := "the templates have changed", p.status.memory, p.state.Progress
+	if len(d.Interrupters) > 0 {
+		why = "the template of " + strings.Join(d.Interrupters, ", ") + " has changed"
 	}
-	before := p.status.memory
-	p.status.memory = before.After(d, p.state.Progress)
-	// A controller that starts after the input would otherwise reject the release. Without the status, that is the
+	p.status.memory = before.After(d, last, func(service string) release.Blame {
+		return p.blameService(ctx, service, "replaced after it had failed: "+last.State.Why)
+	})
+	// A controller that starts after the input would otherwise reject the whole release. Without the status, that is the
 	// smaller harm: withdrawn code must still stop.
 	p.warn(p.status.storeMemory(ctx, p.object))
-	err := p.say(ctx, d.Input, "the template of "+strings.Join(d.Interrupters, ", ")+" has changed")
+	err := p.say(ctx, d.Input, why)
 	if err != nil {
 		p.status.memory.History = before.History
 	}
 	if errors.Is(err, run.ErrIllegal) { // a gate or an operator may have been faster
 		p.status.memory = before
 	}
+	p.findRejected()
 	return err
 }
 
@@ -187,7 +202,7 @@ func (p *pass) handleAction(ctx context.Context) error {
 	case !slices.Contains(run.OperatorInputs, in):
 		err = fmt.Errorf("%w: want %s or one of %v", run.ErrIllegal, v1alpha1.ActionDeployNow, run.OperatorInputs)
 	case in == run.Retry && p.retriesRejections():
-		p.keepRejections(nil) // the next release has the same templates again
+		p.status.memory, p.rejected = p.status.memory.Retry(p.state.Progress), nil // the next release has the same templates again
 		err = p.status.storeMemory(ctx, p.object)
 	case rec == nil:
 		err = fmt.Errorf("%w: the channel has had no release", run.ErrIllegal)

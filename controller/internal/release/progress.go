@@ -93,6 +93,17 @@ func (p *Progress) isNewCodeAccepted() bool {
 	return p.State.RestoresSecondColor() || !p.IsAborted() && slices.Contains([]plan.Phase{plan.Redeploying, plan.Balancing}, p.Step().Phase)
 }
 
+// isAccepted reports whether the new code has passed its verification, and stays. p may be nil.
+func (p *Progress) isAccepted() bool {
+	return p != nil && !p.State.IsAbandoned && !p.IsTakenBack() && p.isNewCodeAccepted()
+}
+
+// hasNewCodeShare reports whether the release has begun its ramp, and is not accepted yet.
+func (p *Progress) hasNewCodeShare() bool {
+	step := p.Step()
+	return step.Phase == plan.Verifying || step.Phase == plan.Ramping && step.Kind != plan.Open
+}
+
 func (p *Progress) acceptsInput(in run.Input) bool { return slices.Contains(p.Possible, in) }
 
 // CodeOf returns the code that a colour has, or gets in the present step.

@@ -5,7 +5,6 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/control/run"
 	"github.com/bluegreen-go/bluegreen/controller/api/v1alpha1"
-	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 // Rejections lists the changes of services that were aborted or rolled back. Its methods do not change it.
@@ -19,7 +18,7 @@ func (p *Progress) IsTakenBack() bool {
 // Blame says why a release was taken back.
 type Blame struct {
 	Reason string
-	// Cause is the service that the gate has named; "" if it has named none.
+	// Cause is the service that the gate or the failed step has named; "" if none is known.
 	Cause string
 	// Unconnected lists the services without a chain of calls or messages to or from the cause.
 	Unconnected []string
@@ -35,7 +34,9 @@ func (r Rejections) With(p *Progress, blame Blame) Rejections {
 	if !p.changes(blame.Cause) { // no fix of an unchanged service can be expected
 		blame.Cause = ""
 	}
-	r = slices.DeleteFunc(slices.Clone(r), func(c v1alpha1.RejectedChange) bool { return slices.Contains(suspects, c.Service) })
+	r = slices.DeleteFunc(slices.Clone(r), func(c v1alpha1.RejectedChange) bool {
+		return slices.Contains(suspects, c.Service) && c.Version == p.New()[c.Service]
+	})
 	for _, service := range suspects {
 		r = append(r, v1alpha1.RejectedChange{
 			Service: service, Version: p.New()[service], KeptVersion: p.Old()[service], Release: p.Plan.Release, Reason: blame.Reason, Cause: blame.Cause,
@@ -62,21 +63,6 @@ func (r Rejections) Find(service string) (v1alpha1.RejectedChange, bool) {
 	return v1alpha1.RejectedChange{}, false
 }
 
-// StillIn returns the rejections that apply to the templates. A rejection ends with a valid new template of its own
-// service, or of the service that has caused it.
-func (r Rejections) StillIn(templates Code, invalid []string) Rejections {
-	unchanged := slices.DeleteFunc(slices.Clone(r), func(c v1alpha1.RejectedChange) bool {
-		return templates[c.Service] != c.Version && !slices.Contains(invalid, c.Service)
-	})
-	return slices.DeleteFunc(slices.Clone(unchanged), func(c v1alpha1.RejectedChange) bool {
-		cause, _ := unchanged.Find(c.Cause)
-		return c.Cause != "" && cause.Release != c.Release
-	})
-}
-
-// NotRunning returns the list without the changes that both colours run, as after a release by hand.
-func (r Rejections) NotRunning(running sdk.PerColor[Code]) Rejections {
-	return slices.DeleteFunc(slices.Clone(r), func(c v1alpha1.RejectedChange) bool {
-		return running.Blue[c.Service] == c.Version && running.Green[c.Service] == c.Version
-	})
-}
+// IsRefusedRemoval reports whether the change removes a service that is still needed. Such a removal has no template
+// that its team could correct, so it is tried again after the next accepted release.
+func IsRefusedRemoval(c v1alpha1.RejectedChange) bool { return c.Version == "" && c.Cause == c.Service }

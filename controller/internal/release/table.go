@@ -15,8 +15,11 @@ type Situation struct {
 	Invalid   []string           // the services whose templates cannot be used
 	Colors    sdk.PerColor[Code] // the code of the colours' Deployments
 	Down      []string           // the services that neither colour serves
+	Faulty    []string           // the services for which the step of the last release has failed
 	Last      *Progress          // nil: the last release is not the controller's
 	Memory    Memory
+	// IsChangingMembers means that the adoption or the return of a Deployment has not ended.
+	IsChangingMembers bool
 }
 
 // Service is what the controller knows about one service. A version is "" if the service is absent.
@@ -24,8 +27,6 @@ type Service struct {
 	Name  string
 	State v1alpha1.ServiceState
 	History
-	// Wanted is the version of the template. It equals Running if the template is invalid.
-	Wanted string
 	// Rejection is set if the wanted version was taken back.
 	Rejection *v1alpha1.RejectedChange
 
@@ -35,7 +36,8 @@ type Service struct {
 	isWithdrawn bool
 	// isSplit means that the colours do not both have the running version, although no release is in progress.
 	isSplit bool
-	isDown  bool
+	// isDown and isFaulty mean that the lists of [Situation] have the service.
+	isDown, isFaulty bool
 }
 
 // History is what the controller remembers of one service.
@@ -44,6 +46,16 @@ type History struct {
 	Running, Previous string
 	// Interruptions counts the releases that the service has stopped since the last accepted one.
 	Interruptions int32
+	// Wanted is the version of the template. It equals Running if the template is invalid.
+	Wanted string
+	// Turn is the place of the wanted version in the order of changes, if its release has failed.
+	Turn v1alpha1.Turn
+}
+
+func (h *History) endPostponement() {
+	if h.Turn == v1alpha1.TurnLater {
+		h.Turn = v1alpha1.TurnNext
+	}
 }
 
 // advance returns the history with another running version. The version that a team has just left by a revert does
@@ -77,8 +89,8 @@ func (s Situation) Table() (t Table) {
 	for _, code := range []Code{s.Templates, s.Colors.Blue, s.Colors.Green} {
 		names = slices.AppendSeq(names, maps.Keys(code))
 	}
-	rejected := s.Memory.Rejected.StillIn(s.Templates, s.Invalid)
-	isAccepted := s.Last.IsRunning() && s.Last.isNewCodeAccepted() && !s.Last.IsGoingBack()
+	rejected := s.Memory.RejectionsIn(s.Templates, s.Invalid)
+	isAccepted := s.Last.IsRunning() && s.Last.isAccepted()
 	for _, name := range slices.Compact(slices.Sorted(slices.Values(names))) {
 		t = append(t, s.row(name, rejected, isAccepted))
 	}
@@ -88,11 +100,12 @@ func (s Situation) Table() (t Table) {
 // row returns the row of a service. isAccepted means that a running release has passed its verification.
 func (s Situation) row(name string, rejected Rejections, isAccepted bool) Service {
 	last := s.Last
-	row := Service{Name: name, Wanted: s.Templates[name], IsMember: last.IsRunning() && last.changes(name)}
+	row := Service{Name: name, IsMember: last.IsRunning() && last.changes(name), isFaulty: slices.Contains(s.Faulty, name)}
 	if c, isRejected := rejected.Find(name); isRejected {
 		row.Rejection = &c
 	}
 	row.History, row.isSplit = s.history(name, row.Rejection, isAccepted)
+	row.Wanted = s.Templates[name]
 	// The new code of a fix serves before it is accepted, but an abort would end that.
 	row.isDown = slices.Contains(s.Down, name) || row.IsMember && !isAccepted && slices.Contains(last.Down, name)
 	switch {
@@ -108,6 +121,11 @@ func (s Situation) row(name string, rejected Rejections, isAccepted bool) Servic
 		row.State = v1alpha1.ServiceCurrent
 	}
 	row.isWithdrawn = row.IsMember && row.Wanted != last.New()[name]
+	if row.Wanted != s.Memory.History[name].Wanted || row.Wanted == row.Running {
+		row.Turn = ""
+	} else if row.State == v1alpha1.ServiceInRelease || last.isAccepted() {
+		row.endPostponement()
+	}
 	return row
 }
 
@@ -147,6 +165,10 @@ func (t Table) Find(name string) (Service, bool) {
 // Select returns the rows that meet a condition.
 func (t Table) Select(isSelected func(Service) bool) Table {
 	return slices.DeleteFunc(slices.Clone(t), func(s Service) bool { return !isSelected(s) })
+}
+
+func (t Table) hasRejectionOf(p *Progress) bool {
+	return slices.ContainsFunc(t, func(s Service) bool { return s.Rejection != nil && s.Rejection.Release == p.Plan.Release })
 }
 
 // Names returns the names of the services.

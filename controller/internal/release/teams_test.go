@@ -8,201 +8,91 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/control/run"
-	"github.com/bluegreen-go/bluegreen/controller/api/v1alpha1"
 	"github.com/bluegreen-go/bluegreen/internal/test/soak"
-	"github.com/bluegreen-go/bluegreen/sdk"
 )
-
-// teamServices has four chains of calls. The services of a chain begin with the same letter.
-var teamServices = strings.Fields("a1 a2 a3 a4 a5 b1 b2 b3 c1 c2 c3 d1")
-
-// teams is a channel with a team for each service. It joins the decisions as the reconciler does, and runs the
-// releases with the real state machine. Its checks use their own records, and not the controller's memory.
-type teams struct {
-	t *testing.T
-	Situation
-	git      Code
-	blame    Blame
-	releases int
-	log      []string
-
-	accepted map[string][]string // the versions that each service has run, without those that were taken back
-	// stopped has the rejected version of each service, and the service whose push also ends the rejection.
-	stopped       map[string][2]string
-	isInterrupted bool
-}
-
-func newTeams(t *testing.T) *teams {
-	c := &teams{t: t, git: Code{}, accepted: map[string][]string{}, stopped: map[string][2]string{}}
-	for _, service := range teamServices {
-		c.git[service], c.accepted[service] = "v0", []string{"v0"}
-	}
-	c.Colors = sdk.Both(maps.Clone(c.git))
-	return c
-}
-
-func (c *teams) logf(format string, args ...any) { c.log = append(c.log, fmt.Sprintf(format, args...)) }
-
-func (c *teams) require(holds bool, format string, args ...any) {
-	c.t.Helper()
-	if !holds {
-		c.t.Fatalf("%s\n%s", fmt.Sprintf(format, args...), strings.Join(c.log[max(0, len(c.log)-40):], "\n"))
-	}
-}
-
-// push gives a service a template. The version "" is invalid, and the gate aborts one that ends in "bad".
-func (c *teams) push(service, version string) {
-	if c.git[service] == version {
-		return
-	}
-	c.logf("push %s %q", service, version)
-	c.git[service] = version
-	if own, isStopped := c.stopped[service]; isStopped && version != "" && version != own[0] {
-		maps.DeleteFunc(c.stopped, func(name string, stop [2]string) bool { return name == service || stop[1] == service })
-	}
-}
-
-func (c *teams) pushNew(service, suffix string) {
-	c.push(service, fmt.Sprint("v", len(c.log)+1, suffix))
-}
-
-// versionBefore returns the running version of a service for 0, and earlier ones for larger numbers.
-func (c *teams) versionBefore(service string, n int) string {
-	all := c.accepted[service]
-	return all[max(0, len(all)-1-n)]
-}
-
-func (c *teams) reconcile(isCollected bool) {
-	c.Templates, c.Invalid = maps.Clone(c.git), nil
-	for service, version := range c.git {
-		if version == "" {
-			delete(c.Templates, service)
-			c.Invalid = append(c.Invalid, service)
-		}
-	}
-	c.Memory = c.Memory.Follow(c.Last, func() Blame { return c.blame })
-	if isCollected {
-		c.Memory = c.Memory.Keep(c.Memory.Rejected.StillIn(c.Templates, c.Invalid), c.Last)
-	}
-	d := Decide(c.Situation)
-	c.Memory = c.Memory.Remember(c.Table())
-	switch {
-	case d.IsEmpty(), !isCollected && !d.IsUrgent:
-	case d.Begin != nil:
-		c.logf("begin %v", d.Begin)
-		c.begin(d)
-	default:
-		c.logf("%s for %v", d.Input, d.Interrupters)
-		c.require(c.Last.acceptsInput(d.Input), "the release refuses %s", d.Input)
-		c.Memory, c.isInterrupted = c.Memory.After(d, c.Last), true
-		c.say(d.Input)
-	}
-}
-
-func (c *teams) say(in run.Input) {
-	if c.Last.applyInput(in); in == run.Rollback {
-		for _, service := range c.Last.Members() {
-			c.accepted[service] = []string{c.Last.Old()[service]}
-		}
-	}
-}
-
-func (c *teams) begin(d Decision) {
-	last, table := c.Last, c.Table()
-	c.require(!last.IsRunning() || last.State.Status == run.Aborted, "a release begins next to another one")
-	for _, service := range teamServices {
-		version, running := d.Begin[service], c.versionBefore(service, 0)
-		c.require(version != c.stopped[service][0], "the rejected version %s of %s returns", version, service)
-		c.require(version == running || version == c.git[service] && version != "", "%s restarts with %q, which its team does not want", service, version)
-		c.require(!d.IsRevert || version == running || version == c.versionBefore(service, 1), "a revert shares its release with %s %s", service, version)
-		isOvertaken := c.git[service] != running && c.git[service] == c.versionBefore(service, 1) && c.stopped[service][0] == ""
-		if row, _ := table.Find(service); isOvertaken && row.Rejection == nil {
-			c.require(d.IsRevert && version == c.git[service], "the revert of %s does not go first", service)
-		}
-		isUntouched := last.IsRunning() && c.isInterrupted && last.changes(service) && c.git[service] == last.New()[service]
-		c.require(!isUntouched || d.IsRevert || version == c.git[service], "%s restarts for the push of another team", service)
-	}
-	c.releases++
-	c.Last = newProgressOf(c.t, fmt.Sprint("r", c.releases), ChangeOf(c.Situation, d.Begin, &sdk.Channel{Services: teamServices}, sdk.Blue))
-	c.require(len(c.Last.Members()) > 0, "a release changes nothing")
-	if c.isInterrupted = false; last.IsRunning() { // the first colour may have the code of the replaced release
-		c.Last.setState(run.State{Status: run.Running, Deployed: true})
-	}
-}
-
-// advance executes one step of the release. namesCause says whether the gate can tell which service has a fault.
-func (c *teams) advance(namesCause bool) {
-	p := c.Last
-	if !p.IsRunning() {
-		return
-	}
-	step, wasAccepted := p.Step(), p.isNewCodeAccepted()
-	if !p.IsTakenBack() && !wasAccepted {
-		for _, service := range p.Members() {
-			c.require(c.git[service] == p.New()[service], "the withdrawn version %s of %s goes on to %s", p.New()[service], service, step)
-			if strings.HasSuffix(p.New()[service], "bad") && step.Phase == plan.Verifying {
-				c.convict(service, namesCause)
-				return
-			}
-		}
-	}
-	if step.Kind == plan.DeployTo && p.State.Status == run.Running {
-		c.Colors = c.Colors.With(step.Color, p.CodeOf(step.Color))
-	}
-	if p.advance(); !wasAccepted && p.isNewCodeAccepted() && !p.IsGoingBack() {
-		c.logf("accepted")
-		for _, service := range p.Members() {
-			if version := p.New()[service]; version == c.versionBefore(service, 1) {
-				c.accepted[service] = []string{version}
-			} else {
-				c.accepted[service] = append(c.accepted[service], version)
-			}
-		}
-	}
-}
-
-func (c *teams) convict(cause string, namesCause bool) {
-	c.logf("the gate aborts for %s; named: %v", cause, namesCause)
-	c.blame = Blame{}
-	if namesCause {
-		c.blame = Blame{Cause: cause, Unconnected: slices.DeleteFunc(slices.Clone(teamServices), func(s string) bool { return s[0] == cause[0] })}
-	}
-	c.say(run.GateBad)
-	c.reconcile(false)
-	table := c.Table()
-	for _, service := range c.Last.Members() {
-		row, _ := table.Find(service)
-		isSuspect := !slices.Contains(c.blame.Unconnected, service)
-		c.require((row.State == v1alpha1.ServiceRejected) == isSuspect, "%s is %s after the abort", service, row.State)
-		if isSuspect {
-			c.stopped[service] = [2]string{c.Last.New()[service], c.blame.Cause}
-		}
-	}
-}
-
-func (c *teams) runsGit() bool {
-	return !c.Last.IsRunning() && maps.Equal(c.Colors.Blue, c.git) && maps.Equal(c.Colors.Green, c.git)
-}
 
 func (c *teams) drawEvent(random *rand.Rand) {
 	service := teamServices[random.IntN(len(teamServices))]
 	if members := c.Last.Members(); len(members) > 0 && random.IntN(3) == 0 {
 		service = members[random.IntN(len(members))]
 	}
-	switch n := random.IntN(20); {
-	case n < 9:
-		c.pushNew(service, "")
+	switch n := random.IntN(40); {
 	case n < 12:
-		c.pushNew(service, "bad")
-	case n < 17:
-		c.push(service, c.versionBefore(service, n%2))
-	case n < 19:
+		c.pushNew(service, "")
+	case n < 16:
+		c.pushNew(service, []string{bad, missing}[n%2])
+	case n < 24:
+		c.push(service, c.versionBefore(service, min(1, n%4)))
+	case n < 27: // a team reverts its hotfix
+		for _, v := range slices.SortedFunc(maps.Keys(c.rejected), func(a, b serviceVersion) int { return strings.Compare(a.version, b.version) }) {
+			if v.service == service {
+				c.push(service, v.version)
+				break
+			}
+		}
+	case n < 29:
+		c.push(service, invalid)
+	case n < 31:
 		c.push(service, "")
+	case n < 33:
+		c.crash(service)
+	case n < 36:
+		c.isQuotaFull = !c.isQuotaFull && n == 33
+		c.logf("the quota is full: %v", c.isQuotaFull)
+	case n < 38 && c.adopting == "":
+		c.adopting = fmt.Sprint("n", len(c.accepted))
+		c.logf("the adoption of %s begins", c.adopting)
+	case n < 38:
+		c.adopt()
+	case n < 39 && c.Last.IsRunning() && !c.Last.IsTakenBack() && !c.Last.isNewCodeAccepted():
+		c.abort(run.Abort, "")
 	case !c.Last.IsRunning():
-		c.logf("retry")
-		c.Memory, c.stopped = c.Memory.Keep(nil, c.Last), map[string][2]string{}
+		c.retry()
+	}
+}
+
+// mendOwnFaults lets each team do what its own service needs. A team whose code is good does nothing, unless an
+// abort without a known cause has stopped it.
+func (c *teams) mendOwnFaults() {
+	for _, service := range slices.Sorted(maps.Keys(c.accepted)) {
+		v := serviceVersion{service, c.git[service]}
+		cause, isRejected := c.rejected[v]
+		isCalling := func(callers []serviceVersion) bool { return slices.Contains(callers, v) }
+		switch {
+		case v.version == "" && isRejected && cause == "" && !c.Last.IsRunning():
+			c.retry()
+		case v.version == "":
+		case v.version == invalid, strings.HasSuffix(v.version, bad), strings.HasSuffix(v.version, missing), c.crashed[v],
+			isRejected && (cause == "" || cause == service), slices.ContainsFunc(slices.Collect(maps.Values(c.calledBy)), isCalling):
+			c.pushNew(service, "")
+		}
+	}
+}
+
+// hasUrgentChange reports whether a revert or a fix waits that has never failed.
+func (c *teams) hasUrgentChange() bool {
+	for service, version := range c.git {
+		if c.isWaiting(service) && !c.gaveWay[serviceVersion{service, version}] && (c.isRevert(service, version) || c.isFix(service, version)) {
+			return true
+		}
+	}
+	return false
+}
+
+// releaseEverything ends all faults, and checks that each good commit is released and each removed service is gone.
+func (c *teams) releaseEverything() {
+	c.logf("no further faults")
+	c.isQuotaFull = false
+	for step := 0; !c.runsGit() || c.adopting != ""; step++ {
+		c.require(step < 600, "the good commits %v are not released: %+v", c.git, c.Table())
+		c.reconcile(true)
+		c.mendOwnFaults()
+		c.reconcile(true)
+		if !c.hasUrgentChange() { // the adoption is stuck until then
+			c.adopt()
+		}
+		c.advance(true)
 	}
 }
 
@@ -212,27 +102,114 @@ func TestTwelveTeams(t *testing.T) {
 		seeds = 3000
 	}
 	for seed := range seeds {
-		random, c := rand.New(rand.NewPCG(seed, 0)), newTeams(t)
-		c.logf("seed %d", seed)
-		for range 200 {
-			for random.IntN(2+int(seed%20)) == 0 {
-				c.drawEvent(random)
-			}
-			c.reconcile(random.IntN(3) > 0)
-			c.advance(random.IntN(4) > 0)
-		}
-		// A team acts only if its own code is wrong, or if no cause is known.
-		for step := 0; !c.runsGit(); step++ {
-			c.require(step < 200, "the good commits %v are not released: %+v", c.git, c.Table())
-			c.reconcile(true)
-			for _, row := range c.Table() {
-				if version := c.git[row.Name]; version == "" || strings.HasSuffix(version, "bad") || row.Rejection != nil && row.Rejection.Cause == "" {
-					c.pushNew(row.Name, "")
+		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
+			random, c := rand.New(rand.NewPCG(seed, 0)), newTeams(t)
+			for range 200 {
+				for random.IntN(2+int(seed%10)) == 0 {
+					c.drawEvent(random)
 				}
+				c.reconcile(random.IntN(3) > 0)
+				c.advance(random.IntN(4) > 0)
 			}
+			c.releaseEverything()
+		})
+	}
+}
+
+// release runs one commit with new versions of the services to its end.
+func (c *teams) release(services ...string) {
+	for _, service := range services {
+		c.pushNew(service, "")
+	}
+	c.runUntil("the commit is released", c.runsGit)
+}
+
+func (c *teams) awaitShare(service string, percent int) {
+	c.t.Helper()
+	c.runUntil(service+" has its share", func() bool { return c.shares()[serviceVersion{service, c.git[service]}] == percent })
+}
+
+func (c *teams) awaitStatus(status run.Status) {
+	c.t.Helper()
+	c.runUntil("the release is "+string(status), func() bool { return c.Last != nil && c.Last.State.Status == status })
+}
+
+func TestTwoThingsGoWrong(t *testing.T) {
+	for name, story := range map[string]func(c *teams){
+		"a second team reverts during a revert": func(c *teams) {
+			c.release("a1", "b1", "c1")
+			c.push("a1", "v0")
+			c.awaitShare("a1", 50)
+			c.push("b1", "v0")
+		},
+		"a fix arrives during another team's ramp": func(c *teams) {
+			c.crash("a1")
+			c.pushNew("b1", "")
+			c.awaitShare("b1", 10)
+			c.pushNew("a1", "")
+		},
+		"an image is missing, and a third team pushes": func(c *teams) {
+			c.pushNew("a1", missing)
+			c.pushNew("b1", "")
+			c.awaitStatus(run.Failed)
+			c.pushNew("c1", "")
+			c.awaitShare("b1", 100)
+		},
+		"an adoption is stuck": func(c *teams) {
+			c.release("a1", "b1")
+			c.adopting = "n1"
+			c.push("a1", "v0")
+			c.awaitShare("a1", 100)
+			c.crash("c1")
+			c.pushNew("c1", "")
+			c.awaitShare("c1", 100)
+		},
+		"a removal is refused": func(c *teams) {
+			c.push("a2", "")
+			c.awaitStatus(run.Failed)
+			c.pushNew("a1", "")
+			c.awaitShare("a1", 100)
+			c.pushNew("b1", "")
+			c.runUntil("a2 is gone", func() bool { return c.versionBefore("a2", 0) == "" })
+			c.require(len(c.Last.Members()) == 1, "the removal shares its release: %s", c.describeRelease())
+		},
+		"a team reverts its hotfix": func(c *teams) {
+			c.pushNew("a1", "")
+			aborted := c.git["a1"]
+			c.awaitShare("a1", 10)
+			c.abort(run.Abort, "")
+			c.pushNew("a1", "")
+			c.awaitShare("a1", 10)
+			c.push("a1", aborted)
+			c.awaitStatus(run.GivenUp)
+			c.retry()
+			c.awaitShare("a1", 100)
+		},
+		"the quota is full for a fix": func(c *teams) {
+			c.crash("a1")
+			c.pushNew("a1", "")
+			c.isQuotaFull = true
+			c.awaitStatus(run.Failed)
+			c.pushNew("b1", "")
+			c.runUntil("the other change has failed too", func() bool { return c.Last.changes("b1") && c.Last.State.Status == run.Failed })
 			c.reconcile(true)
-			c.advance(true)
-		}
+			c.require(c.Last.State.Status == run.Failed && len(c.Memory.Rejected) == 0, "the failed releases take turns, or have rejected %v", c.Memory.Rejected)
+			c.isQuotaFull = false
+			c.awaitShare("a1", 100)
+			c.require(c.versionBefore("b1", 0) == "v0", "the fix has waited for the whole release of b1")
+		},
+		"a team reverts after another team's adoption": func(c *teams) {
+			c.release("a1")
+			c.adopting = "n1"
+			c.adopt()
+			c.push("a1", "v0")
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := newTeams(t)
+			story(c)
+			c.releaseEverything()
+		})
 	}
 }
 

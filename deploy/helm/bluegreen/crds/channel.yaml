@@ -87,7 +87,7 @@ spec:
                   type: array
                   items: {type: string}
                 revertedRelease:
-                  description: A release that was taken back, and whose code has left the templates since.
+                  description: A release that was taken back, and of which the field rejected has no change.
                   type: string
                 interruptedRelease:
                   description: A release that the controller has taken back because templates have changed. Its other changes are not rejected.
@@ -105,6 +105,7 @@ spec:
                       wanted: {type: string, description: The version of the template.}
                       message: {type: string}
                       interruptions: {type: integer, format: int32, description: How often the template has stopped a release since the last accepted one.}
+                      turn: {type: string, description: "Later, Next or Alone: when the template is tried again after a failed release."}
                       calls: {type: integer, format: int64}
                       failed: {type: integer, format: int64}
                       verdict: {type: string}
@@ -133,7 +134,19 @@ spec:
                       keptVersion: {type: string}
                       release: {type: string}
                       reason: {type: string}
-                      cause: {type: string, description: The changed service in which the gate has found the fault.}
+                      cause: {type: string, description: The changed service in which the gate or a failed step has found the fault.}
+                rejectedEarlier:
+                  description: The rejected changes that have left the templates. They are rejected again if they return.
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      service: {type: string}
+                      version: {type: string}
+                      keptVersion: {type: string}
+                      release: {type: string}
+                      reason: {type: string}
+                      cause: {type: string}
                 conditions:
                   type: array
                   x-kubernetes-list-type: map
