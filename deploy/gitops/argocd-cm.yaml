@@ -1,7 +1,7 @@
 # Health checks with which an application of Argo CD is Progressing during its release, and Degraded if that is stopped.
 #   kubectl patch configmap argocd-cm -n argocd --patch-file argocd-cm.yaml
-# Put the templates and the Channel into the last wave, and use no PostSync hook. Otherwise the sync lasts for the whole
-# release, and Argo CD applies no revert and no fix in that time.
+# Put the templates and the Channel into the last wave, and use neither a PostSync hook nor PruneLast=true. Otherwise the
+# sync lasts for the whole release, and Argo CD applies no revert and no fix in that time.
 data:
   resource.customizations.health.bluegreen-go.github.io_Channel: |
     local health = {status = "Progressing"}

@@ -5,6 +5,10 @@
 spec:
   wait: true
   timeout: 1h # longer than a release, and the one before it
+  # During a release, a Service selects one colour. Without this rule, Flux resets the selector at each interval. With
+  # it, Flux applies no later change of a selector. It needs kustomize-controller 1.9; delete it for earlier versions.
+  ignore:
+    - {paths: [/spec/selector], target: {kind: Service}}
   healthCheckExprs:
     - apiVersion: apps/v1
       kind: Deployment
