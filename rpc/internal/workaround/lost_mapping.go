@@ -14,6 +14,8 @@ package workaround
 
 import (
 	"context"
+	"fmt"
+	"sync/atomic"
 	"time"
 
 	"dubbo.apache.org/dubbo-go/v3/common"
@@ -22,6 +24,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/internal/backoff"
 	"github.com/bluegreen-go/bluegreen/internal/pause"
+	"github.com/bluegreen-go/bluegreen/internal/readiness"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -41,27 +44,39 @@ type retryingMapping struct {
 	mapping.ServiceNameMapping
 	client *sdk.Client
 	ctx    context.Context // ends when the process shuts down
+
+	refusal *atomic.Pointer[error] // of the last write; nil after a success
 }
 
-// NewMapping returns inner with safe writes. It stops checking them when the client shuts down.
+// NewMapping returns inner with safe writes. It stops checking them when the client shuts down. A starting process
+// is not ready while its write is refused, because dubbo-go alone would have ended it.
 func NewMapping(inner mapping.ServiceNameMapping, client *sdk.Client) mapping.ServiceNameMapping {
 	ctx, cancel := context.WithCancel(context.Background())
 	client.OnShutdown(sdk.StopRPC, "mapping", func(context.Context) error {
 		cancel()
 		return nil
 	})
-	return retryingMapping{inner, client, ctx}
+	m := retryingMapping{inner, client, ctx, new(atomic.Pointer[error])}
+	readiness.Of(client).AddForStart(func() error {
+		if err := m.refusal.Load(); err != nil {
+			return fmt.Errorf("the mapping of an interface to this application is not published: %w", *err)
+		}
+		return nil
+	})
+	return m
 }
 
 // Map stores that the application of the URL provides its interface.
-func (m retryingMapping) Map(url *common.URL) (err error) {
+func (m retryingMapping) Map(url *common.URL) error {
 	var firstRefusal time.Time
 	for delays := (backoff.Policy{First: firstMappingRetryDelay, Max: mappingRetryTimeout}).Start(); ; {
-		err = m.ServiceNameMapping.Map(url)
+		err := m.ServiceNameMapping.Map(url)
 		if err == nil {
+			m.refusal.Store(nil)
 			go m.verify(url.Clone())
 			return nil
 		}
+		m.refusal.Store(&err)
 		if firstRefusal.IsZero() { // the first write may have waited long for Nacos, together with its rival
 			firstRefusal = time.Now()
 		}

@@ -9,6 +9,7 @@ import (
 	"dubbo.apache.org/dubbo-go/v3/common"
 	"dubbo.apache.org/dubbo-go/v3/metadata/mapping"
 
+	"github.com/bluegreen-go/bluegreen/internal/readiness"
 	"github.com/bluegreen-go/bluegreen/internal/test/sdktest"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -39,4 +40,20 @@ func TestConflictAfterASlowWriteIsRetried(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestStartingProcessIsNotReadyWhileItsMappingIsRefused(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		source, _ := sdk.NewMemorySource()
+		client := sdktest.NewClient(t, sdk.Identity{Service: "stock"}, source)
+		m, written := NewMapping(&slowMapping{refusals: 6}, client), make(chan error)
+		go func() { written <- m.Map(common.NewURLWithOptions()) }()
+		time.Sleep(2*mappingRetryTimeout + time.Second)
+		if err := readiness.Of(client).Err(); err == nil {
+			t.Error("the process is ready during the retries")
+		}
+		if err := errors.Join(<-written, readiness.Of(client).Err()); err != nil {
+			t.Errorf("got %v after the write, want a ready process", err)
+		}
+	})
 }
