@@ -1,0 +1,143 @@
+package comparison
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// reason explains why the working tree may differ from one of the other builds.
+type reason struct {
+	situation string // the first cell of its row in docs/linking.md, which says the rest
+	reference build
+	isRace    bool    // the other build differs only in some runs
+	allows    outcome // the values that the working tree may have
+}
+
+// The reasons for differences from the plain program.
+var (
+	refusesSetting = &reason{
+		situation: "`simplified`, `remote-client-name`, or another `application.name` than in `bluegreen.Start`",
+		reference: plain, allows: outcome{providerStart: ends, providerReadiness: neverReady, callerStart: ends, callerReadiness: neverReady, firstCall: fails},
+	}
+	needsNacosSettings = &reason{
+		situation: "a gRPC or HTTP service has no address of Nacos, or a wrong password",
+		reference: plain, allows: outcome{providerStart: ends, providerReadiness: neverReady, callerStart: ends, callerReadiness: neverReady, firstCall: fails},
+	}
+	isUnreadyWithoutLogin = &reason{
+		situation: "a dubbo-go caller has a wrong password",
+		reference: plain, allows: outcome{callerReadiness: neverReady},
+	}
+	needsLoginInVariables = &reason{
+		situation: "`BLUE_GREEN_NACOS_ADDR` is set, but only dubbo-go has the login",
+		reference: plain, allows: outcome{availability: afterTimeout},
+	}
+	outlastsOutage = &reason{
+		situation: "Nacos is down at the start of a dubbo-go process",
+		reference: plain, allows: outcome{providerStart: runs, providerReadiness: ready, callerStart: runs, callerReadiness: ready, firstCall: failsAtFirst},
+	}
+	usesOtherRegistry = &reason{
+		situation: "one of two registries is down at the start of a caller",
+		reference: plain, allows: outcome{callerStart: runs, callerReadiness: ready, firstCall: succeeds},
+	}
+	waitsForRules = &reason{
+		situation: "Nacos is down at the start of a gRPC or HTTP service",
+		reference: plain, allows: outcome{firstCall: isLate},
+	}
+	needsOwnPort = &reason{
+		situation: "the port of a dubbo-go provider is in use",
+		reference: plain, allows: outcome{providerReadiness: neverReady, registrations: ""},
+	}
+	stopsAfterLoad = &reason{
+		situation: "SIGTERM after `dubbo.Load`",
+		reference: plain, allows: outcome{providerStop: exits, callerStop: exits},
+	}
+	handlesSignal = &reason{
+		situation: "SIGTERM with `internal-signal: false`",
+		reference: plain, allows: outcome{providerStop: exits, callerStop: exits, callAtStop: succeeds},
+	}
+	failsToDeregister = &reason{
+		situation: "Nacos is down at the stop of a provider",
+		reference: plain, allows: outcome{providerStop: "exit status 1"},
+	}
+)
+
+// The reasons for differences from the last release. They go when RELEASED in the Makefile changes.
+var (
+	acceptsSettings = &reason{
+		situation: "a context path, an access key without a secret, or a read-only root",
+		reference: released, allows: outcome{providerStart: runs, providerReadiness: ready, callerStart: runs, callerReadiness: ready, firstCall: succeeds},
+	}
+	usesFolders = &reason{
+		situation: "dubbo-go's registry has `nacos.logDir`",
+		reference: released, allows: outcome{folders: "logs"},
+	}
+	usesTimeout = &reason{
+		situation: "Nacos needs over 3 s for a read, within the `timeout` of the registry",
+		reference: released, allows: outcome{availability: atOnce},
+	}
+	endsWithoutPanic = &reason{
+		situation: "a caller has a setting that the SDK refuses",
+		reference: released, allows: outcome{callerStart: ends},
+	}
+	endsAfterRefusal = &reason{
+		situation: "a starting provider cannot register, as with a wrong password",
+		reference: released, isRace: true, allows: outcome{providerStart: ends, providerReadiness: neverReady},
+	}
+	needsNoRegistry = &reason{
+		situation: "a process links package `rpc`, but opens no registry",
+		reference: released, allows: outcome{providerReadiness: ready, callerReadiness: ready, firstCall: succeeds},
+	}
+	callsDuringSearch = &reason{
+		situation: "no channel in its registry lists a caller with a colour",
+		reference: released, isRace: true, allows: outcome{firstCall: succeeds},
+	}
+	ignoresLaterReference = &reason{
+		situation: "a later reference leads into another environment",
+		reference: released, allows: outcome{callerRules: "nacos/test"},
+	}
+)
+
+// tools/docs checks that the Chinese page has as many rows.
+func TestManualListsEachReason(t *testing.T) {
+	page, err := os.ReadFile(filepath.Join(repositoryRoot, "docs/linking.md"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for reference, header := range map[build]string{plain: "| situation | without the SDK |", released: "| situation | the previous version |"} {
+		var used []string
+		for _, r := range allRows() {
+			for _, why := range r.reasons {
+				if why.reference == reference && !slices.Contains(used, why.situation) {
+					used = append(used, why.situation)
+				}
+			}
+		}
+		listed := firstColumn(string(page), header)
+		for _, situation := range used {
+			if !slices.Contains(listed, situation) {
+				t.Errorf("docs/linking.md: the table %q lacks the row %q", header, situation)
+			}
+		}
+		for _, situation := range listed {
+			if !slices.Contains(used, situation) {
+				t.Errorf("docs/linking.md: the table %q lists %q, but no row of the comparison has that reason", header, situation)
+			}
+		}
+	}
+}
+
+// firstColumn returns the first cells of the Markdown table whose header begins with a text.
+func firstColumn(page, header string) (cells []string) {
+	_, table, _ := strings.Cut(page, "\n"+header)
+	table, _, _ = strings.Cut(table, "\n\n")
+	for line := range strings.Lines(table) {
+		if rest, isRow := strings.CutPrefix(line, "| "); isRow {
+			cell, _, _ := strings.Cut(rest, " |")
+			cells = append(cells, cell)
+		}
+	}
+	return cells
+}

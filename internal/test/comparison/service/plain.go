@@ -1,0 +1,69 @@
+//go:build plain
+
+package main
+
+import (
+	"context"
+	"net"
+	"net/http"
+	"os"
+	"os/signal"
+	"syscall"
+
+	"dubbo.apache.org/dubbo-go/v3/common/extension"
+	"google.golang.org/grpc"
+)
+
+// process does with the libraries alone what the SDK does in the other builds.
+type process struct{}
+
+func start() (*process, error) { return &process{}, nil }
+
+// awaitStop also emits that the process is ready, because it has no probe.
+func (*process) awaitStop() error {
+	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
+	defer stop()
+	emit("ready")
+	<-ctx.Done()
+	return nil
+}
+
+// prepareDubbo ends the process in the last step of dubbo-go's stop. That step would hang for 60 s after dubbo.Load.
+func (*process) prepareDubbo() error {
+	if !*hangs {
+		extension.AddCustomShutdownCallback(func() { os.Exit(0) })
+	}
+	return nil
+}
+
+// awaitDubboStop leaves the signal to dubbo-go, which ends the process.
+func (*process) awaitDubboStop() error {
+	emit("ready")
+	select {}
+}
+
+func (p *process) serveGRPC(listener net.Listener) error {
+	server := grpc.NewServer()
+	server.RegisterService(&grpcService, nil)
+	go server.Serve(listener)
+	defer server.GracefulStop()
+	return p.awaitStop()
+}
+
+func (*process) dialGRPC(option grpc.DialOption) (*grpc.ClientConn, error) {
+	return grpc.NewClient(*target, option)
+}
+
+func (p *process) serveHTTP(server *http.Server) error {
+	listener, err := net.Listen("tcp", server.Addr)
+	if err != nil {
+		return err
+	}
+	go server.Serve(listener)
+	defer server.Shutdown(context.Background())
+	return p.awaitStop()
+}
+
+func (*process) httpTransport() (transport http.RoundTripper, host string) {
+	return http.DefaultTransport, *target
+}

@@ -1,0 +1,59 @@
+//go:build !plain
+
+package main
+
+import (
+	"net"
+	"net/http"
+
+	"google.golang.org/grpc"
+
+	"github.com/bluegreen-go/bluegreen"
+	"github.com/bluegreen-go/bluegreen/bggrpc"
+	"github.com/bluegreen-go/bluegreen/bghttp"
+)
+
+// process has the lines that the manual adds to a service.
+type process struct {
+	app       *bluegreen.App // nil with -install
+	awaitStop func() error
+}
+
+func start() (*process, error) {
+	if *install {
+		return &process{}, nil
+	}
+	app, err := bluegreen.Start(*name)
+	return &process{app: app, awaitStop: func() error { return app.Serve(nil) }}, err
+}
+
+func (p *process) serveGRPC(listener net.Listener) error {
+	server := grpc.NewServer(bggrpc.ServerOptions(p.app)...)
+	server.RegisterService(&grpcService, nil)
+	if *discovers {
+		return bggrpc.Serve(p.app, server, listener)
+	}
+	defer server.GracefulStop()
+	return p.app.Serve(func() error { return server.Serve(listener) })
+}
+
+func (p *process) dialGRPC(option grpc.DialOption) (*grpc.ClientConn, error) {
+	if *discovers {
+		return bggrpc.NewClient(p.app, "nacos:///order.grpc", option)
+	}
+	return bggrpc.NewClient(p.app, *target, option)
+}
+
+func (p *process) serveHTTP(server *http.Server) error {
+	if *discovers {
+		return bghttp.ListenAndServe(p.app, server)
+	}
+	return p.app.ListenAndServe(server)
+}
+
+func (p *process) httpTransport() (transport http.RoundTripper, host string) {
+	if *discovers {
+		return bghttp.Transport(p.app, nil, "order"), "order"
+	}
+	return p.app.Transport(nil), *target
+}
