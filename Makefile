@@ -72,7 +72,7 @@ UNRACED_FOLDERS = $(shell printf '%s\n' $(MARKED_FOLDERS) | grep -E '$(UNRACED)'
 RACED_FOLDERS = $(filter-out $(UNRACED_FOLDERS),$(MARKED_FOLDERS))
 
 .DEFAULT_GOAL := help
-.PHONY: help test race library-races upstream processes stories story-program world journeys real-journeys lint lint-tests linters cross-vet vuln api screenshots integration kubernetes other-servers soak soak-packages shop fuzz bench figures clean
+.PHONY: help test race library-races upstream processes stories story-program world journeys comparison real-journeys lint lint-tests linters cross-vet vuln api screenshots integration kubernetes other-servers soak soak-packages shop fuzz bench figures clean
 
 help: ## Show this list
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | awk -F':.*## ' '{printf "  make %-14s %s\n", $$1, $$2}'
@@ -144,6 +144,9 @@ world: story-program ## Whole releases with random faults on a virtual clock; SE
 
 journeys: ## Releases as users run them: the built command, real processes, default gates; ROWS=short
 	BLUEGREEN_JOURNEYS=$(ROWS) $(GO) test -vet=off -count=1 -v -parallel 10 -timeout 1h -skip TestQuickRelease ./internal/test/journey
+
+comparison: ## One program without the SDK, with the last release and with the working tree; needs the Git history
+	BLUEGREEN_RELEASED=$(RELEASED) $(GO) test -vet=off -count=1 -parallel 20 -timeout 30m $(ARGS) ./internal/test/comparison
 
 real-journeys: ## All journeys on a real Nacos and RocketMQ, and some on a Nacos cluster
 	cd integration && BLUEGREEN_JOURNEYS=all $(GO) run ./cmd/suites -v -timeout 2h ./journeys
