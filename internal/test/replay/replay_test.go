@@ -129,6 +129,20 @@ func busyWork(times int) func() {
 	}
 }
 
+// A goroutine that keeps its turn in Gosched would wait for ever in a loop.
+func TestGoschedPassesTheTurn(t *testing.T) {
+	if !IsOn {
+		t.Skip("needs the changed runtime: run make stories")
+	}
+	Test(t, 1, func(t *testing.T) {
+		var hasRun atomic.Bool
+		go hasRun.Store(true)
+		if runtime.Gosched(); !hasRun.Load() {
+			t.Error("got a goroutine that has not run, want it to have had its turn")
+		}
+	})
+}
+
 func TestSeedDecidesEachSourceOfChance(t *testing.T) {
 	if !IsOn {
 		t.Skip("needs the changed runtime: run make stories")
