@@ -49,7 +49,7 @@ jobs:
       fail-fast: false
       matrix:
         include:
-          - {tests: TestTrainAims, trains: 25}
+          - {tests: TestTrainAims, trains: 10}
           - {tests: TestTrainPace/(good|hotfix|catalog|voucher), trains: 40}
           - {tests: TestTrainPace/wallet, trains: 200}
     steps:

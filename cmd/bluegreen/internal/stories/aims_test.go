@@ -39,12 +39,14 @@ type aim struct {
 
 var aims = []aim{
 	{"outside event", drawOutsideEvent, timeUntilEnd, checkGoodCode},
+	{"rush on a small fleet", drawRush, timeUntilEnd, checkGoodCode},
 	{"late fault", drawLateFault("ramp=watched "), timeOnBadCode, checkLateFault(0)},
 	{"late fault with the default ramp", drawLateFault(""), timeOnBadCode, checkLateFault(unwatchedTime)},
 	{"misleading harm", drawMisleadingHarm, timeUntilEnd, checkMisleadingHarm},
 	{"busy moves", drawBusyMove, timeUntilEnd, checkMisleadingHarm},
 	{"outage without a witness", drawOutageWithoutWitness, timeUntilEnd, checkGoodCode},
 	{"fix", drawFix, timeUntilFixServes, checkFix},
+	{"hotfix with automatic holds", drawHotfix, timeUntilFixAwaitsAcceptance, checkHotfix},
 	{"manual", drawFromManual, timeUntilEnd, func(t *testing.T, _ *figures, rows map[string]*figures) {
 		for _, row := range figureRows {
 			if f := rows[row.name]; f != nil {
@@ -101,6 +103,12 @@ func drawOutsideEvent(t *testing.T, seed uint64) trial {
 	return trial{event, parse(t, fmt.Sprintf("%s%s/%v@%s+%v", smallFleet, event, between(r, 10, 120), moment, between(r, 0, 15)))}
 }
 
+// drawRush returns good code and a rush that brings both halves together to their limit, or beyond it.
+func drawRush(t *testing.T, seed uint64) trial {
+	row, _ := take(seed, "rush:200/1m@share-blue", "rush:150/90s@drain-green")
+	return trial{row, parse(t, smallFleet+"capacity=12 "+row)}
+}
+
 // drawOutageWithoutWitness returns good code whose database fails for 90 s after the old code is gone.
 func drawOutageWithoutWitness(t *testing.T, seed uint64) trial {
 	event, rest := take(seed, "database:30", "database:100")
@@ -154,6 +162,30 @@ func checkFix(t *testing.T, _ *figures, rows map[string]*figures) {
 	}
 }
 
+// drawHotfix returns the hotfix of [TestOutputOfANight] with automatic holds. They wait only for the fixed service.
+func drawHotfix(t *testing.T, _ uint64) trial {
+	s := parse(t, "train=5 processes=1 rate=6 hotfix:stock@waiting+30s")
+	s.Plan, s.FollowsAdvice = "ramp: {steps: [50], hold: auto}\nverify: {manual: true}\n", true
+	return trial{"stock", s}
+}
+
+func timeUntilFixAwaitsAcceptance(r world.Result) time.Duration {
+	end, hasCome := r.Moments["accept-fix"]
+	if !hasCome || r.Record.State.Status != run.Completed {
+		return time.Hour // the end of each story
+	}
+	return end - r.Moments["replace"]
+}
+
+func checkHotfix(t *testing.T, all *figures, _ map[string]*figures) {
+	const unjudgedRate = 0.03 // see docs/known-limits.md
+	const timeLimit = 2 * time.Minute
+	fmt.Printf("%d of %d releases had no verdict on a service with requests\n", all.unjudged, all.runs())
+	if limit := world.CountLimit(all.runs(), unjudgedRate); all.unjudged > limit || all.longest() > timeLimit {
+		t.Errorf("got %d such releases, and the acceptance after up to %v; want at most %d and %v", all.unjudged, all.longest(), limit, timeLimit)
+	}
+}
+
 // drawFromManual returns the rows of docs/verdict.md in turn: those that must stop, and good code.
 func drawFromManual(t *testing.T, seed uint64) trial {
 	var rows []figureRow
@@ -189,7 +221,7 @@ func (a aim) measure(t *testing.T) {
 	all, rows, began := &figures{}, map[string]*figures{}, time.Now()
 	for seed := *seedFlag; seed < *seedFlag+*aimsFlag; seed++ {
 		tr := a.draw(t, seed)
-		tr.story.Unattended = tr.story.Until == ""
+		tr.story.Unattended = tr.story.Until == "" && !tr.story.FollowsAdvice
 		r := tellInSeries(t, world.RunAndJudgeWitness, tr.story, seed)
 		fmt.Printf("seed %d: %v\n  %s; %v, %d bad requests: %.200s\n", seed, tr.story, r.Record.State.Status, a.timeOf(r).Round(time.Second), r.Harmed, r.Record.State.Why)
 		if r.Price != nil {

@@ -7,6 +7,7 @@ import (
 	"math"
 	"net/http"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -88,7 +89,11 @@ type figures struct {
 	prices []world.Price
 	// unnoticed has the time from the first harm to the end of each release that has completed with bad code.
 	unnoticed []time.Duration
+	// unjudged counts the releases in which a hold has ended without a verdict on a service that has requests.
+	unjudged int
 }
+
+var unjudgedService = regexp.MustCompile(`the hold is over: .*too few requests for a verdict`)
 
 func (f *figures) add(r world.Result, took time.Duration) {
 	if f.ends == nil {
@@ -99,6 +104,9 @@ func (f *figures) add(r world.Result, took time.Duration) {
 	f.times = append(f.times, took)
 	if r.Record.State.Status == run.Completed && r.FirstHarm > 0 {
 		f.unnoticed = append(f.unnoticed, timeUntilEnd(r)-r.FirstHarm)
+	}
+	if unjudgedService.MatchString(r.Journal) {
+		f.unjudged++
 	}
 	if r.Price != nil {
 		f.prices = append(f.prices, *r.Price)
@@ -162,7 +170,7 @@ func TestFiguresOfTheManual(t *testing.T) {
 	if t.Log("\n" + table); !*updateFlag {
 		return
 	}
-	const file, begin, end = "../../../../docs/verdict.md", " -update -->\n", "<!-- end -->"
+	const file, begin, end = "../../../../docs/verdict.md", " -update' -->\n", "<!-- end -->"
 	text, err := os.ReadFile(file)
 	before, rest, _ := strings.Cut(string(text), begin)
 	_, after, isFound := strings.Cut(rest, end)

@@ -63,8 +63,8 @@ func medianBetween(t *testing.T, trains []world.Result, from, to string) time.Du
 // TestTrainPace measures the figures of a train in docs/performance.md, and fails if they have become worse. Each
 // limit is the median on that page, with room for the chance in ten runs.
 func TestTrainPace(t *testing.T) {
-	t.Run("good-32", func(t *testing.T) { measureGoodShop(t, shopServices, 14*time.Minute) })
-	t.Run("good-100", func(t *testing.T) { measureGoodShop(t, 100, 16*time.Minute) })
+	t.Run("good-32", func(t *testing.T) { measureGoodShop(t, shopServices, 13*time.Minute) })
+	t.Run("good-100", func(t *testing.T) { measureGoodShop(t, 100, 14*time.Minute+30*time.Second) })
 	t.Run("hotfix", func(t *testing.T) { measureHotfix(t, 270*time.Second) })
 	t.Run("bad-catalog", func(t *testing.T) { measureBadService(t, "catalog", 20, 0) })  // 19 calls a second
 	t.Run("bad-voucher", func(t *testing.T) { measureBadService(t, "voucher", 24, 0) })  // 0.7
