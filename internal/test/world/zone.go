@@ -22,7 +22,7 @@ const (
 func (w *world) failZone(e Event) {
 	var faults sync.WaitGroup
 	for _, h := range w.fleet.find("") {
-		if !strings.HasSuffix(h.group.String(), e.Target) {
+		if !strings.HasSuffix(h.String(), e.Target) {
 			continue
 		}
 		h.disturb()
