@@ -18,15 +18,16 @@ type Risk struct {
 	Field string `json:"field"` // of the plan; "" if the plan is not the cause
 	Text  string `json:"text"`
 	Mend  string `json:"mend,omitempty"` // what the operator can do
-	// Code is that of a check of the set-up, see docs/troubleshooting.md; "" for a risk of the steps and gates.
+	// Code identifies the kind of risk. docs/troubleshooting.md explains each.
 	Code string `json:"code,omitempty"`
 
 	text, remedy message.Message // Text and Mend with their codes
 }
 
+// newRisk returns a risk with the code of its text.
 func newRisk(field string, text message.Message, remedies ...message.Message) Risk {
 	remedy := message.Join(remedies...)
-	return Risk{Field: field, Text: text.String(), Mend: remedy.String(), text: text, remedy: remedy}
+	return Risk{Field: field, Text: text.String(), Mend: remedy.String(), Code: strings.TrimPrefix(text.Code(), "risk."), text: text, remedy: remedy}
 }
 
 // Messages returns Text and Mend in the form that the panel translates. They have no code if the risk

@@ -86,7 +86,5 @@ func (e Estate) reportsFromCounts() (reports []sdk.Report) {
 // UnevenTopicRisk returns the risk of a consumer group in which some processes do not subscribe to a
 // topic. [Look] does not know the subscriptions, so its caller adds this risk.
 func UnevenTopicRisk(service, group, topic string, unsubscribed, processes int) Risk {
-	risk := newRisk("", riskInconsistentSubscription.New(service, unsubscribed, processes, group, topic))
-	risk.Code = "uneven-topic"
-	return risk
+	return newRisk("", riskInconsistentSubscription.New(service, unsubscribed, processes, group, topic))
 }

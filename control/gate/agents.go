@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"strings"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -43,33 +43,32 @@ func Headroom(h *plan.Headroom, to Takeover, reports []sdk.Report) Answer {
 	if limit == 0 {
 		limit = plan.DefaultHeadroom
 	}
-	var texts []string
+	var texts []message.Message
 	for _, service := range to.Services {
 		l := sumServiceLoad(service, to, reports)
 		switch {
 		case l.processCount == 0:
-			return failingAnswer("service %s has no %s process", service, to.Color)
+			return newAnswer(Fails, textNoProcess.New(service, message.Color(to.Color)))
 		case l.unmeasuredProcess != "":
-			return noDataAnswer("%s does not report its load", l.unmeasuredProcess)
+			return newAnswer(NoData, textNoLoad.New(l.unmeasuredProcess))
 		}
 		per := to.Share / float64(l.processCount)
 		rate := configuredLimitOrDefault(h.Capacity, service, to.Color, max(limit*l.peakRequestRate, minRequestRateLimit))
 		flight := configuredLimitOrDefault(h.InFlight, service, to.Color, max(limit*l.peakInFlight, minInFlightLimit))
-		const rateFormat = "%s: each of the %d %s processes would get %s requests/s; the limit is %s/s"
 		switch {
 		case l.requestRate*per > rate*roundingTolerance:
 			value, most := formatApart(l.requestRate*per, rate, 'f', 1)
-			return failingAnswer(rateFormat, service, l.processCount, to.Color, value, most)
+			return newAnswer(Fails, textRate.New(service, l.processCount, message.Color(to.Color), value, most))
 		case l.inFlight*per > flight*roundingTolerance:
 			value, most := formatApart(l.inFlight*per, flight, 'f', 1)
-			return failingAnswer("%s: each of the %d %s processes would have %s requests in flight; the limit is %s", service, l.processCount, to.Color, value, most)
+			return newAnswer(Fails, textInFlight.New(service, l.processCount, message.Color(to.Color), value, most))
 		}
 		if slow := describeSlowProcess(h, limit, service, to, reports); slow != "" {
 			return failingAnswer("%s", slow)
 		}
-		texts = append(texts, fmt.Sprintf(rateFormat, service, l.processCount, to.Color, fmt.Sprintf("%.1f", l.requestRate*per), fmt.Sprintf("%.1f", rate)))
+		texts = append(texts, textRate.New(service, l.processCount, message.Color(to.Color), fmt.Sprintf("%.1f", l.requestRate*per), fmt.Sprintf("%.1f", rate)))
 	}
-	return passingAnswer("%s", strings.Join(texts, "; "))
+	return newAnswer(Passes, message.Join(texts...))
 }
 
 // describeSlowProcess describes the slowest process of the colour that gets more traffic, if its p99 is above the
@@ -164,18 +163,18 @@ func Logs(e *plan.ErrorLogs, channel string, color sdk.Color, reports []sdk.Repo
 		}
 		started += c.Load.Started.Of(color) * time.Minute.Seconds()
 	}
-	text := fmt.Sprintf("%.0f errors per minute logged for %s by %d processes", logged, color, counting)
+	text := textLoggedErrors.New(logged, message.Color(color), counting)
 	switch {
 	case counting == 0:
-		return noDataAnswer("no process counts its log records")
+		return newAnswer(NoData, textNoLogCounts.New())
 	case e.Max != nil && logged > *e.Max:
-		return failingAnswer("%s (max %g)", text, *e.Max)
+		return newAnswer(Fails, textMaxErrors.New(text, *e.Max))
 	case e.PerRequest != nil && logged > 0 && started == 0:
-		return noDataAnswer("%s, and no requests are reported", text)
+		return newAnswer(NoData, textErrorsWithoutRequests.New(text))
 	case e.PerRequest != nil && logged > *e.PerRequest*started:
-		return failingAnswer("%s, in %.0f requests (max %g)", text, math.Floor(started), *e.PerRequest)
+		return newAnswer(Fails, textErrorsInRequests.New(text, math.Floor(started), *e.PerRequest))
 	}
-	return passingAnswer("%s", text)
+	return newAnswer(Passes, text)
 }
 
 // Uptime checks the time since the start of each process of a colour.
@@ -189,11 +188,11 @@ func Uptime(least time.Duration, now time.Time, services []string, color sdk.Col
 			}
 			n++
 			if up := now.Sub(r.Identity.Start); up < least {
-				return noDataAnswer("%s has run for %s of the required %s", processLabel(r), up.Truncate(time.Second), least)
+				return newAnswer(NoData, textUptime.New(processLabel(r), up.Truncate(time.Second), least))
 			}
 		}
 		if n == 0 {
-			return noDataAnswer("service %s has no %s process", service, color)
+			return newAnswer(NoData, textNoProcess.New(service, message.Color(color)))
 		}
 	}
 	return passingAnswer("all processes have run for at least %s", least)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/prometheus/common/model"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/control/internal/outbound"
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/internal/promquery"
@@ -111,7 +112,7 @@ func (k *Evaluator) checkHeadroom(ctx context.Context, h *plan.Headroom, s Subje
 		if a := Headroom(h, to, reports); absent < 0 || a.Verdict != Passes {
 			return a
 		}
-		return noDataAnswer("service %s has no %s process", s.Takeover.Services[absent], to.Color)
+		return newAnswer(NoData, textNoProcess.New(s.Takeover.Services[absent], message.Color(to.Color)))
 	})
 }
 
@@ -169,12 +170,12 @@ func (k *Evaluator) checkWarmUp(ctx context.Context, sender outbound.Client, w *
 		}
 		for _, url := range warmUpURLs(w, s, reports) {
 			if a := checkURL(ctx, sender, url); a.Verdict != Passes {
-				return noDataAnswer("%s", a.Text) // not warm yet
+				return newAnswer(NoData, a.Message()) // not warm yet
 			}
 		}
 		if w.Command != "" {
 			if a := s.runCommand(ctx, w.Command); a.Verdict != Passes {
-				return noDataAnswer("%s", a.Text)
+				return newAnswer(NoData, a.Message())
 			}
 		}
 		return passingAnswer("warm")
@@ -256,7 +257,7 @@ func checkQuery(ctx context.Context, sender outbound.Client, q *plan.Query, s Su
 		case 1:
 			one[i] = n[0]
 		default:
-			return failingAnswer("the query returned %d results for %s, but a comparison needs exactly one", len(n), colors[i])
+			return newAnswer(Fails, textManyResults.New(len(n), message.Color(colors[i])))
 		}
 	}
 	return Compare(q.Compare, one[0], one[1])

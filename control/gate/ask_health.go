@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/control/internal/reporting"
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/internal/reportread"
@@ -46,19 +47,19 @@ func (k *Evaluator) checkHealth(ctx context.Context, settings *plan.Health, s Su
 	h := m.Judge(ctx, t, unreadable, k.Load)
 	switch {
 	case h != nil && h.State == Worse:
-		a = failingAnswer("%s", h)
+		a = newAnswer(Fails, h.Message())
 	case unreadable != nil:
 		return checkErrorAnswer(fmt.Errorf("agents: %w", unreadable))
 	case h == nil:
-		return passingAnswer("no evidence: %s serves no traffic", s.Color)
+		return newAnswer(Passes, textNoTraffic.New(message.Color(s.Color)))
 	case s.Need == Final && (!hasFreshReport(&t) || m.hasReconnectingProcess(s.Color)):
-		return checkErrorAnswer(fmt.Errorf("processes of %s have not sent a report for revision %d yet", s.Color, ch.Revision))
+		return newAnswer(NoAnswer, textNoFreshReport.New(message.Color(s.Color), ch.Revision))
 	case s.Need == Final && len(h.Findings) > 0, s.Need == Cleared && !h.IsStepCleared:
-		a = noDataAnswer("%s", h)
+		a = newAnswer(NoData, h.Message())
 	case len(h.Awaited) > 0:
-		a = noDataAnswer("waits for more requests to %s; %s", formatNames(h.Awaited), h)
+		a = newAnswer(NoData, textAwaited.New(listNames(h.Awaited), h.Message()))
 	default:
-		a = passingAnswer("%s", h)
+		a = newAnswer(Passes, h.Message())
 	}
 	a.Health = h
 	return a

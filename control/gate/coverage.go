@@ -2,11 +2,11 @@ package gate
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/bluegreen-go/bluegreen/control/gate/internal/compare"
+	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/outcome"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -158,25 +158,12 @@ func (h *Health) BrokenNames() (names []string) {
 	return names
 }
 
-// formatCoverage says what a verdict without findings covers.
-func (h *Health) formatCoverage() (parts []string) {
+// describeCoverage says what a verdict without findings covers. Some parts may be zero.
+func (h *Health) describeCoverage() (parts []message.Message) {
 	if done, all := h.Coverage(); all > 0 {
-		parts = append(parts, fmt.Sprintf("%d of %s", done, plural(int64(all), "operation")))
+		parts = append(parts, countOf(int64(all), textOneOperation, textOperations, done))
 	}
-	if failing := h.FailingNames(); len(failing) > 0 {
-		parts = append(parts, "only failures: "+formatNames(failing))
-	}
-	if broken := h.BrokenNames(); len(broken) > 0 {
-		parts = append(parts, brokenInBoth+formatNames(broken))
-	}
-	if untried := h.UntriedNames(); len(untried) > 0 {
-		parts = append(parts, "not tried: "+formatNames(untried))
-	}
-	if len(h.WithoutRoutes) > 0 {
-		parts = append(parts, "no HTTP routes reported by "+formatNames(h.WithoutRoutes))
-	}
-	if len(h.WithoutResults) > 0 {
-		parts = append(parts, "no evidence on the results of "+formatNames(h.WithoutResults)+" (older SDK)")
-	}
-	return parts
+	return append(parts,
+		aboutNames(textOnlyFailures, h.FailingNames()), aboutNames(textBrokenInBoth, h.BrokenNames()), aboutNames(textNotTried, h.UntriedNames()),
+		aboutNames(textNoRoutes, h.WithoutRoutes), aboutNames(textNoResults, h.WithoutResults))
 }

@@ -39,7 +39,7 @@ type Answer struct {
 	// Health is the verdict behind the answer of a gate with [plan.Health]; nil if there is none.
 	Health *Health `json:"-"`
 
-	message message.Message // Text with its code; set only by gates that the panel evaluates
+	message message.Message // Text with its code; zero for a text of a command or a server
 }
 
 // Message returns Text in the form that the panel translates.
@@ -76,7 +76,7 @@ func incompleteDataAnswer(err error) Answer {
 func Number(q *plan.Query, results []float64) Answer {
 	results = slices.DeleteFunc(slices.Clone(results), math.IsNaN)
 	if len(results) == 0 {
-		return noDataAnswer("the query has no result")
+		return newAnswer(NoData, textNoResult.New())
 	}
 	worst := passingAnswer("%s", formatNumbers(results))
 	for _, n := range results {
@@ -84,11 +84,11 @@ func Number(q *plan.Query, results []float64) Answer {
 		switch {
 		case q.Min != nil && n < *q.Min:
 			value, limit := formatApart(n, *q.Min, 'g', 6)
-			a = failingAnswer("%s is below %s", value, limit)
+			a = newAnswer(Fails, textBelow.New(value, limit))
 			a.Score = scoreOutOfBoundsValue(n, *q.Min, q.Worst)
 		case q.Max != nil && n > *q.Max:
 			value, limit := formatApart(n, *q.Max, 'g', 6)
-			a = failingAnswer("%s is above %s", value, limit)
+			a = newAnswer(Fails, textAbove.New(value, limit))
 			a.Score = scoreOutOfBoundsValue(n, *q.Max, q.Worst)
 		default:
 			continue
@@ -124,23 +124,23 @@ func formatNumbers(all []float64) string {
 // Compare checks the value of the step's colour against the value of the other colour.
 func Compare(c *plan.Comparison, is, other float64) Answer {
 	if math.IsNaN(is) || math.IsNaN(other) {
-		return noDataAnswer("the query has no result for one colour")
+		return newAnswer(NoData, textNoResultOfColor.New())
 	}
 	value, otherValue := formatApart(is, other, 'g', 6)
-	text := fmt.Sprintf("%s, compared with %s on the other colour", value, otherValue)
+	text := textCompared.New(value, otherValue)
 	tooMuch := c.Difference == nil || is-other > *c.Difference
 	tooOften := c.Ratio == nil || is > *c.Ratio*other
 	if tooMuch && tooOften {
-		return failingAnswer("%s", text)
+		return newAnswer(Fails, text)
 	}
-	return passingAnswer("%s", text)
+	return newAnswer(Passes, text)
 }
 
 // Enough checks the number of observations.
 func Enough(samples, least float64) Answer {
 	if math.IsNaN(samples) || samples < least {
 		value, limit := formatApart(samples, least, 'g', 6)
-		return noDataAnswer("only %s of the required %s samples", value, limit)
+		return newAnswer(NoData, textFewSamples.New(value, limit))
 	}
 	return passingAnswer("%.6g observations", samples)
 }
@@ -161,12 +161,12 @@ func Total(s *plan.Score, members []Answer) Answer {
 		weights += weight
 		if a.Verdict == NoData || a.Verdict == NoAnswer {
 			most += weight
-			missing = Answer{Verdict: max(missing.Verdict, a.Verdict), Text: m.Name + ": " + a.Text}
+			missing = newAnswer(max(missing.Verdict, a.Verdict), textFinding.New(m.Name, a.Message()))
 			continue
 		}
 		if a.Score < m.Floor {
 			score, floor := formatApart(a.Score, m.Floor, 'f', 2)
-			return failingAnswer("%s scores %s, below %s: %s", m.Name, score, floor, a.Text)
+			return newAnswer(Fails, textMemberScore.New(m.Name, score, floor, a.Message()))
 		}
 		sum, most = sum+weight*a.Score, most+weight*a.Score
 		texts = append(texts, fmt.Sprintf("%s %.2f", m.Name, a.Score))
@@ -175,7 +175,9 @@ func Total(s *plan.Score, members []Answer) Answer {
 	switch {
 	case most/weights < s.Floor-rounding:
 		score, floor := formatApart(most/weights, s.Floor, 'f', 2)
-		return Answer{Verdict: Fails, Score: sum / weights, Text: fmt.Sprintf("scores %s, below %s: %s", score, floor, strings.Join(texts, ", "))}
+		a := newAnswer(Fails, textScore.New(score, floor, strings.Join(texts, ", ")))
+		a.Score = sum / weights
+		return a
 	case missing.Verdict != Passes:
 		return missing
 	}

@@ -1,11 +1,11 @@
 package gate
 
 import (
-	"fmt"
 	"slices"
 
 	"github.com/bluegreen-go/bluegreen/control/gate/internal/aggregate"
 	"github.com/bluegreen-go/bluegreen/control/gate/internal/compare"
+	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/control/internal/stats"
 )
 
@@ -90,7 +90,9 @@ func (h *Health) CountHealthy() (healthy, changed int) {
 }
 
 // Scope returns the words that must follow "healthy" in a summary, such as "for 9 of 14 changed services".
-func (h *Health) Scope() string {
+func (h *Health) Scope() string { return h.describeScope().String() }
+
+func (h *Health) describeScope() message.Message {
 	healthy, changed := h.CountHealthy()
-	return fmt.Sprintf("for %d of %s", healthy, plural(int64(changed), "changed service"))
+	return countOf(int64(changed), textOneService, textServices, healthy)
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/gate/internal/aggregate"
 	"github.com/bluegreen-go/bluegreen/control/gate/internal/compare"
 	"github.com/bluegreen-go/bluegreen/control/gate/internal/decide"
+	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/outcome"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -121,57 +122,52 @@ func newHealth(fleet *aggregate.Fleet, tests *compare.Result, d decide.Decision)
 const maxListedNames = 5
 
 // String returns the verdict as one line of text. It begins with the state, unless both versions are broken.
-func (h *Health) String() string {
-	var parts []string
-	switch {
-	case h.State == Worse:
-		parts = append(parts, "worse: "+h.Findings[0].String())
-	case len(h.Findings) > 0 && h.Findings[0].IsBrokenInBoth():
-		parts = append(parts, h.Findings[0].String())
-	case h.State == Different:
-		parts = append(parts, "different: "+h.Findings[0].String())
-	case len(h.Findings) > 0 && h.Findings[0].IsOfBystander:
-		parts = append(parts, "undecided, while a service that has nothing to do with the release looks worse: "+h.Findings[0].String())
-	case len(h.Findings) > 0:
-		parts = append(parts, "undecided, but the new code looks worse: "+h.Findings[0].String())
-	case h.State == Healthy:
-		parts = append(parts, fmt.Sprintf("healthy after %s on %s, %s", plural(h.Requests, "request"), h.New, h.Scope()))
-	case h.State == Undecided:
-		parts = append(parts, fmt.Sprintf("undecided after %s on %s", plural(h.Requests, "request"), h.New))
-	case len(h.Uncounted) > 0:
-		parts = append(parts, fmt.Sprintf("no evidence: processes of %s report no counts; they are missing or have an older SDK", formatNames(h.Uncounted)))
-	default:
-		parts = append(parts, fmt.Sprintf("no evidence: there are no requests on %s and %s to compare", h.New, h.New.Other()))
-	}
-	parts = append(parts, h.formatOthers()...)
+func (h *Health) String() string { return h.Message().String() }
+
+// Message returns the text of the verdict in the form that the panel translates.
+func (h *Health) Message() message.Message {
+	parts := append([]message.Message{h.describeState()}, h.describeOthers()...)
 	if len(h.Findings) == 0 && h.State != NoEvidence {
-		parts = append(parts, h.formatCoverage()...)
+		parts = append(parts, h.describeCoverage()...)
 	}
-	if h.State == Healthy && len(h.Unproven) > 0 {
-		parts = append(parts, "too few requests for a verdict on "+formatNames(h.Unproven))
+	if h.State == Healthy {
+		parts = append(parts, aboutNames(textUnproven, h.Unproven))
 	}
 	if len(h.Findings) == 0 && len(h.Notes) > 0 {
-		parts = append(parts, "note: "+h.Notes[0].String())
+		parts = append(parts, textNote.New(h.Notes[0].Message()))
 	}
 	if h.ByKey && h.State != NoEvidence {
-		parts = append(parts, "users are assigned by key, so the colours may get different kinds of requests")
+		parts = append(parts, textByKey.New())
 	}
-	return strings.Join(parts, "; ")
+	return message.Join(slices.DeleteFunc(parts, message.Message.IsZero)...)
 }
 
-// formatOthers returns the parts of the text that name the services of the findings after the first.
-func (h *Health) formatOthers() (parts []string) {
+func (h *Health) describeState() message.Message {
+	switch {
+	case h.State == Worse:
+		return textWorse.New(h.Findings[0].Message())
+	case len(h.Findings) > 0 && h.Findings[0].IsBrokenInBoth():
+		return h.Findings[0].Message()
+	case h.State == Different:
+		return textDifferent.New(h.Findings[0].Message())
+	case len(h.Findings) > 0 && h.Findings[0].IsOfBystander:
+		return textBystanderLooksWorse.New(h.Findings[0].Message())
+	case len(h.Findings) > 0:
+		return textLooksWorse.New(h.Findings[0].Message())
+	case h.State == Healthy:
+		return textHealthy.New(countOf(h.Requests, textOneRequest, textRequests), message.Color(h.New), h.describeScope())
+	case h.State == Undecided:
+		return textUndecided.New(countOf(h.Requests, textOneRequest, textRequests), message.Color(h.New))
+	case len(h.Uncounted) > 0:
+		return textUncounted.New(listNames(h.Uncounted))
+	}
+	return textNoRequests.New(message.Color(h.New), message.Color(h.New.Other()))
+}
+
+// describeOthers returns the parts of the text that name the services of the findings after the first.
+func (h *Health) describeOthers() []message.Message {
 	others, callers := h.Others()
-	if len(others) > 0 {
-		parts = append(parts, "also "+formatNames(others))
-	}
-	if len(callers) > 0 {
-		parts = append(parts, "failures propagated by the callers "+formatNames(callers))
-	}
-	if possible := h.PossibleCallers(); len(possible) > 0 {
-		parts = append(parts, "failures possibly propagated by "+formatNames(possible)+", whose calls are not reported")
-	}
-	return parts
+	return []message.Message{aboutNames(textAlso, others), aboutNames(textPropagated, callers), aboutNames(textPossiblyPropagated, h.PossibleCallers())}
 }
 
 // Others returns the services of the findings after the first: those that are worse by themselves, and
@@ -222,6 +218,29 @@ func plural(n int64, noun string) string {
 		return "1 " + noun
 	}
 	return formatThousands(n) + " " + noun + "s"
+}
+
+func listNames(all []string) message.Message {
+	if len(all) > maxListedNames {
+		return textMoreNames.New(strings.Join(all[:maxListedNames], ", "), len(all)-maxListedNames)
+	}
+	return message.Text(strings.Join(all, ", "))
+}
+
+// aboutNames returns a text about some names; zero if there are none.
+func aboutNames(text message.Format, names []string) message.Message {
+	if len(names) == 0 {
+		return message.Message{}
+	}
+	return text.New(listNames(names))
+}
+
+// countOf returns the text for a count. The count follows the other arguments, unless it is 1.
+func countOf(n int64, one, several message.Format, args ...any) message.Message {
+	if n == 1 {
+		return one.New(args...)
+	}
+	return several.New(append(args, formatThousands(n))...)
 }
 
 // formatThousands writes a count with commas between groups of three digits.

@@ -251,7 +251,7 @@ type GateResult = gates.GateResult
 //
 // Fields: Gate, Failures, Answer, Harmless.
 //
-// Methods: Error.
+// Methods: Error, Message.
 //
 // See [github.com/bluegreen-go/bluegreen/control/run/internal/gates.GateError].
 type GateError = gates.GateError

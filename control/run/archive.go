@@ -13,6 +13,7 @@ import (
 
 	"gopkg.in/yaml.v3"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/control/run/internal/record"
 	"github.com/bluegreen-go/bluegreen/internal/catalog"
@@ -40,6 +41,8 @@ type Summary struct {
 	Ended  time.Time `yaml:"ended,omitempty" json:"ended,omitzero"` // zero: it has not ended
 	// Why is the reason for the last abort or rollback. Without one, it is the note of the plan.
 	Why string `yaml:"why,omitempty" json:"why,omitempty"`
+	// WhyText is Why in the form that the panel translates; zero if it has no such form.
+	WhyText message.Message `yaml:"whyText,omitempty" json:"-"`
 	// Status is that of a release that has not ended; otherwise "".
 	Status Status `yaml:"status,omitempty" json:"status,omitempty"`
 }
@@ -60,6 +63,9 @@ func (r *Record) Summary() Summary {
 			s.Result = resultReplaced
 			s.Ended = c.At
 		}
+	}
+	if text := r.internal().ReasonOf(s.Why); text.Code() != "" {
+		s.WhyText = text
 	}
 	if s.Ended.IsZero() {
 		s.Status = r.State.Status

@@ -247,7 +247,7 @@ func (s *session) attemptAbort(ctx context.Context) error {
 		if rec.State.Status == Aborting {
 			_ = s.Apply(ctx, rec, s.newChange(result)) // the caller gets the failure in any case
 		}
-		return fmt.Errorf("release of %s is %s: %w", rec.Channel, rec.State.Status, cmp.Or(result.Err, errors.New(result.Why)))
+		return fmt.Errorf("release of %s is %s: %w", rec.Channel, rec.State.Status, cmp.Or(result.Err, errors.New(result.Why.String())))
 	case in == record.AbortTooLate && !rec.State.SkipsDelays():
 		return errors.Join(result.Err, s.Apply(ctx, rec, s.newChange(result)))
 	}

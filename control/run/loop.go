@@ -5,12 +5,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 	"sync"
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/internal/counts"
 	"github.com/bluegreen-go/bluegreen/control/internal/documents"
+	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/control/internal/response"
 	"github.com/bluegreen-go/bluegreen/control/run/internal/account"
 	"github.com/bluegreen-go/bluegreen/control/run/internal/announce"
@@ -208,6 +208,8 @@ func (s *session) runTask(ctx context.Context, task steps.Task) steps.Result {
 	}
 }
 
+var textMustDeploy = message.Declare("reason.must-deploy", "the old code must be deployed before it gets traffic, because %s")
+
 // rerouteRollback replaces the failure of a rollback's abort if the old code is gone. The rollback then deploys that code.
 func (s *session) rerouteRollback(ctx context.Context, result steps.Result) steps.Result {
 	rec := s.record
@@ -226,13 +228,12 @@ func (s *session) rerouteRollback(ctx context.Context, result steps.Result) step
 	if !isRerouted {
 		return result
 	}
-	why := record.ReasonToGoBack(rec.Log) + "; the old code must be deployed before it gets traffic, because " + whyNoAbort
-	return steps.Result{Input: Rollback, Why: strings.TrimPrefix(why, "; ")}
+	return steps.Result{Input: Rollback, Why: message.Join(rec.ReasonOf(record.ReasonToGoBack(rec.Log)), textMustDeploy.New(whyNoAbort))}
 }
 
 // newChange returns the change for a result, with the last verdict and the state of the response.
 func (s *session) newChange(result steps.Result) Change {
-	c := Change{Input: result.Input, Why: result.Why, Event: result.Event}
+	c := record.WithReason(Change{Input: result.Input, Event: result.Event}, result.Why)
 	if classified, ok := errors.AsType[classifiedError](result.Err); ok && c.Input == Fail {
 		c.Cause = classified.FailureCause()
 	}
@@ -252,7 +253,7 @@ func (s *session) storeResult(ctx context.Context, result steps.Result) error {
 	in := result.Input
 	fallsBack := in == Shift && s.memory.Response.Mode() == response.FallingBack
 	if in == GateBad || in == Witness || s.memory.Response.TakesStepBack() || fallsBack {
-		ctx = s.Notifier.Delays(ctx, rec, result.Why)
+		ctx = s.Notifier.Delays(ctx, rec, result.Why.String())
 	}
 	s.AddFacts(ctx, rec, in)
 	rec.RecordResults(s.observer.Verdict().Health)

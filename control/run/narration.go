@@ -30,8 +30,8 @@ func (s *session) report(ctx context.Context, snapshot *checks.Snapshot, decisio
 	case harm != "":
 		s.Gates.Report(rec, rec.HealthGate().Name, gate.Answer{Verdict: gate.Fails, Text: harm})
 		s.Lease.RecordGate(rec.HealthGate().Name, gate.Answer{}, false) // harm is no wait
-	case decision.Input == Shift && decision.Why != "":
-		s.Gates.Report(rec, rec.HealthGate().Name, gate.Answer{Verdict: gate.NoData, Text: decision.Why, ChangesShare: true})
+	case decision.Input == Shift && !decision.Why.IsZero():
+		s.Gates.Report(rec, rec.HealthGate().Name, gate.Answer{Verdict: gate.NoData, Text: decision.Why.String(), ChangesShare: true})
 	}
 	s.Notifier.AbsentServices(rec, snapshot.Fleet.Rules, snapshot.Fleet.Reports)
 	s.Notifier.Faults(rec, snapshot.Fleet.Faults)

@@ -194,7 +194,7 @@ func (r *Record) Harm(ch *sdk.Channel, reports []sdk.Report, now time.Time) stri
 		return ""
 	}
 	leading := measure.LeadingColor(rec.Watch().State, rec.WatchPhase(), rec.First())
-	return measure.HarmText(rec.Welfare(ch, reports, baseline.Read(ch, reports, now), leading).First(finding.Harm))
+	return measure.HarmText(rec.Welfare(ch, reports, baseline.Read(ch, reports, now), leading).First(finding.Harm)).String()
 }
 
 // DeploymentTime returns how long a deployment of one colour has taken: in this release, or else in the last earlier

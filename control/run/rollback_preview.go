@@ -10,6 +10,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/control/internal/difference"
 	"github.com/bluegreen-go/bluegreen/control/internal/fleet"
+	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/control/internal/reporting"
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/control/run/internal/record"
@@ -31,6 +32,29 @@ type RollbackPreview struct {
 	Warnings []string `json:"warnings,omitempty"`
 	// CannotDeploy says why this process cannot do the deployments; "" if no reason is known.
 	CannotDeploy string `json:"cannotDeploy,omitempty"`
+
+	warning message.Message // all Warnings, with their codes
+}
+
+var (
+	warnNotDeployed    = message.Declare("rollback.not-deployed", "no process of %s has the new code yet; if you have begun to deploy it, stop that now")
+	warnAwaited        = message.Declare("rollback.awaited", "the %s processes of %s do not report; the rollback waits up to %s for them to reconnect, and otherwise deploys the old code first")
+	warnUntouched      = message.Declare("rollback.untouched", "%s; the release has deployed nothing, so %s returns with its present processes")
+	warnLacks          = message.Declare("rollback.lacks", "the old code does not have %s %s")
+	warnCallers        = message.Declare("rollback.callers", "calls from %s to it will fail")
+	warnUnknownVersion = message.Declare("rollback.unknown-version", "the old version of service %s is unknown; the deployment must find it without BLUE_GREEN_VERSIONS, and the rollback cannot check it")
+	warnDown           = message.Declare("rollback.down", "service %s is down with the old code; the rollback does not wait for it")
+)
+
+func (p *RollbackPreview) warn(texts ...message.Message) {
+	for _, text := range texts {
+		p.Warnings, p.warning = append(p.Warnings, text.String()), message.Join(p.warning, text)
+	}
+}
+
+// WarningMessage returns all Warnings as one text, in the form that the panel translates.
+func (p *RollbackPreview) WarningMessage() message.Message {
+	return p.warning.OrText(strings.Join(p.Warnings, "; "))
 }
 
 // PreviewRollback returns what the input [Rollback] would do, or what is left of a rollback in
@@ -57,16 +81,19 @@ func (r *Runner) PreviewRollback(ctx context.Context, channel string) (*Rollback
 	if !reporting.IsLarge(ch) {
 		reports, _ = r.store.ChannelReports(ctx, ch)
 	}
-	p := &RollbackPreview{Aborts: rec.State.Status == Aborting, Warnings: append(doubts, describeLosses(rec, ch, reports)...)}
+	p := &RollbackPreview{Aborts: rec.State.Status == Aborting}
+	for _, doubt := range doubts {
+		p.warn(message.Text(doubt))
+	}
+	p.warn(describeLosses(rec, ch, reports)...)
 	whyNoAbort, awaited, _ := rec.RollbackChoice()
 	if rec.State.RestoresSecondColor() {
 		p.WhyNoAbort = whyNoAbort
 	} else if p.Aborts && rec.ParsedPlan().Deploy.Manual && rec.Step().Phase == plan.Redeploying {
-		p.Warnings = append(p.Warnings, fmt.Sprintf("no process of %s has the new code yet; if you have begun to deploy it, stop that now", rec.First().Other()))
+		p.warn(warnNotDeployed.New(message.Color(rec.First().Other())))
 	}
 	if p.Aborts && len(awaited) > 0 {
-		p.Warnings = append(p.Warnings, fmt.Sprintf("the %s processes of %s do not report; the rollback waits up to %v for them to reconnect, and otherwise deploys the old code first",
-			rec.First().Other(), strings.Join(awaited, ", "), fleet.ReconnectTime))
+		p.warn(warnAwaited.New(message.Color(rec.First().Other()), strings.Join(awaited, ", "), fleet.ReconnectTime))
 	}
 	before := *rec
 	if p.addActions(rec, ch) && r.deployer == nil {
@@ -82,7 +109,7 @@ func (r *Runner) checkMayDeploy(ctx context.Context, rec *record.Record, p *Roll
 		return
 	}
 	if st, err := r.store.Status(ctx, rec.Channel); err == nil && rec.HasDeployedNothing(st) {
-		p.Warnings = append(p.Warnings, fmt.Sprintf("%v; the release has deployed nothing, so %s returns with its present processes", failure, rec.First()))
+		p.warn(warnUntouched.New(message.OfError(failure), message.Color(rec.First())))
 		return
 	}
 	p.CannotDeploy = failure.Error()
@@ -138,25 +165,25 @@ func describeRestore(d Deployment) string {
 
 // describeLosses names what only the new code offers, with its callers outside the channel, and
 // what the rollback cannot check or mend.
-func describeLosses(rec *record.Record, ch *sdk.Channel, reports []sdk.Report) (lines []string) {
+func describeLosses(rec *record.Record, ch *sdk.Channel, reports []sdk.Report) (lines []message.Message) {
 	now := difference.Compare(ch, reports, nil)
 	for _, d := range rec.Facts.Differences {
 		if !difference.AddsCallable(d) {
 			continue
 		}
-		line := fmt.Sprintf("the old code does not have %s %s", d.Kind, d.Name)
+		line := warnLacks.New(d.Kind, d.Name)
 		if callers := now.OutsideCallers(d); len(callers) > 0 {
-			line += "; calls from " + strings.Join(callers, ", ") + " to it will fail"
+			line = message.Join(line, warnCallers.New(strings.Join(callers, ", ")))
 		}
 		lines = append(lines, line)
 	}
 	for _, service := range rec.Facts.External {
 		if rec.State.Deployed && rec.DeploysService(service) && rec.Facts.Before[service] == "" && !slices.Contains(rec.ParsedPlan().Add, service) {
-			lines = append(lines, fmt.Sprintf("the old version of service %s is unknown; the deployment must find it without BLUE_GREEN_VERSIONS, and the rollback cannot check it", service))
+			lines = append(lines, warnUnknownVersion.New(service))
 		}
 	}
 	for _, service := range slices.Sorted(maps.Keys(rec.Facts.Down)) {
-		lines = append(lines, fmt.Sprintf("service %s is down with the old code; the rollback does not wait for it", service))
+		lines = append(lines, warnDown.New(service))
 	}
 	return lines
 }

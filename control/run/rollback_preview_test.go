@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/control/run/internal/steps"
 	"github.com/bluegreen-go/bluegreen/control/store"
@@ -51,7 +52,7 @@ func TestPreviewNamesWhatCallersLose(t *testing.T) {
 		{Identity: sdk.Identity{Service: "gateway"}, Sections: sections}, {Identity: sdk.Identity{Service: "order", Color: sdk.Blue}, Sections: sections},
 	})
 	want := []string{"the old code does not have interface shop.Coupons; calls from gateway to it will fail", "the old code does not have method shop.Orders.Cancel"}
-	if !slices.Equal(got, want) {
+	if !slices.EqualFunc(got, want, func(m message.Message, text string) bool { return m.String() == text }) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }

@@ -45,7 +45,7 @@ type RuleError = model.RuleError
 //
 // Fields: Channel, What, Revision, After, Holds, Cause.
 //
-// Methods: Error, Unwrap.
+// Methods: Error, Message, Unwrap.
 //
 // See [github.com/bluegreen-go/bluegreen/control/store/internal/model.WaitError].
 type WaitError = model.WaitError

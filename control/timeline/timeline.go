@@ -68,6 +68,8 @@ type Timeline struct {
 	Services Services
 	// Verdict is the verdict on the new code. It is "" if Reason has it, or if it is outdated or would mislead.
 	Verdict string
+	// VerdictText is Verdict in the form that the panel translates.
+	VerdictText message.Message
 	// Health is [Input.Health], but calls nothing healthy while users suffer.
 	Health *gate.Health
 	// Suspicion is the operation behind the first finding of Health, with some of its requests. It is nil without a

@@ -147,7 +147,7 @@ func TestWaitCanBeStoppedOrReplacedByAbort(t *testing.T) {
 		eventually.True(t, "the wait to end", func() bool {
 			return e.panel.backgroundRunner.Operations.ForChannel("checkout").Status == state.StatusFailed
 		})
-		if op := e.panel.backgroundRunner.Operations.ForChannel("checkout"); !strings.Contains(op.Text, "stopped by local") {
+		if op := e.panel.backgroundRunner.Operations.ForChannel("checkout"); !strings.Contains(op.Text.String(), "stopped by local") {
 			t.Errorf("the stopped operation says %q", op.Text)
 		}
 		if status, _ := b.post("/channels/checkout/stop", stop); status != http.StatusConflict {

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/control/foresight"
 	"github.com/bluegreen-go/bluegreen/control/run"
 	"github.com/bluegreen-go/bluegreen/control/store"
@@ -91,7 +92,7 @@ func TestPagesEscapeNamesAndHaveNoInlineCode(t *testing.T) {
 		if _, err := e.store.With(store.WithForce(true), store.WithTimeout(0)).Activate(t.Context(), "manual", sdk.Release{ID: xssPayload}); err != nil {
 			t.Fatal(err)
 		}
-		e.panel.backgroundRunner.Operations.Add(&state.Operation{Channel: "manual", Author: xssPayload, Status: state.StatusRunning, Text: xssPayload}) // has the button that stops it
+		e.panel.backgroundRunner.Operations.Add(&state.Operation{Channel: "manual", Author: xssPayload, Status: state.StatusRunning, Text: message.Text(xssPayload)}) // has the button that stops it
 		e.awaitPoll()
 		for _, lang := range i18n.Languages {
 			b := e.browser().withHeader("Accept-Language", lang)

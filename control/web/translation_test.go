@@ -98,7 +98,7 @@ func TestPreviewLogAndWaitsAreTranslated(t *testing.T) {
 		rec.Log = append(rec.Log, run.Change{Input: run.Done, Step: "close blue"}, run.Change{Input: run.Continue, Step: "share blue=1 green=9"}, run.Change{Input: "newer", Step: "newer step"})
 		e.changeReleaseState(rec, nil)
 		e.awaitPoll()
-		wantContains(t, b.get("/channels/checkout"), " · 开始发布", "发布进程</strong> · 蓝组已摘流", " · 确认继续", "newer: newer step", "规则在所有实例上生效")
+		wantContains(t, b.get("/channels/checkout"), " · 开始发布", "执行进程</strong> · 蓝组已摘流", " · 确认继续", "newer: newer step", "规则在所有实例上生效")
 	})
 }
 

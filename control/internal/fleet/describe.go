@@ -1,8 +1,6 @@
 package fleet
 
 import (
-	"strings"
-
 	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -15,22 +13,28 @@ var (
 // Describe returns the text of [Blocker.String] in the form that the panel translates.
 func Describe(b Blocker) message.Message {
 	detail := b.Message()
-	if b.Detail = ""; detail.IsZero() {
-		return message.Text(b.String())
+	b.Detail = ""
+	head := b.String() // ends with the kind, which is a code in all languages
+	if detail.IsZero() {
+		return message.Text(head)
 	}
-	return textSubjectAndDetail.New(strings.TrimSpace(b.String()), detail)
+	return textSubjectAndDetail.New(head, detail)
 }
 
-// DescribeAll returns the text of [Summarize] in the form that the panel translates.
-func DescribeAll(blockers []Blocker) message.Message {
-	var parts []message.Message
-	for _, b := range blockers[:min(len(blockers), maxBlockersInSummary)] {
+// DescribeEach returns the texts of the first blockers, and then the number of the others.
+func DescribeEach(blockers []Blocker, limit int) (parts []message.Message) {
+	for _, b := range blockers[:min(len(blockers), limit)] {
 		parts = append(parts, Describe(b))
 	}
 	if more := len(blockers) - len(parts); more > 0 {
 		parts = append(parts, textMoreBlockers.New(more))
 	}
-	return message.Join(parts...)
+	return parts
+}
+
+// DescribeAll returns the text of [Summarize] in the form that the panel translates.
+func DescribeAll(blockers []Blocker) message.Message {
+	return message.Join(DescribeEach(blockers, maxBlockersInSummary)...)
 }
 
 // WithDetail returns a copy of a blocker with another detail.

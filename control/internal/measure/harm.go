@@ -26,7 +26,7 @@ func (m *meter) compareWithBaseline() {
 	bystandersLast := slices.Concat(m.withoutBystanders(m.memory.Baseline), m.memory.Baseline.Only(m.bystanders()...))
 	m.memory.Silence = m.memory.Silence.Follow(m.Counts, bystandersLast)
 	m.Counts = m.Counts.With(m.memory.Silence)
-	m.memory.Harm = HarmText(Welfare(m.memory, *m.Observation, leading).First(finding.Harm))
+	m.memory.setHarm(HarmText(Welfare(m.memory, *m.Observation, leading).First(finding.Harm)))
 	if m.ExcusesHarm(m.decided) {
 		m.excuseHarm(leading)
 	}
@@ -69,7 +69,7 @@ func (m *meter) followEpisode(h *baseline.Harm, leading sdk.Color) {
 		e.RushAt = m.now
 	}
 	f := h.Finding()
-	m.memory.Harm = cmp.Or(m.memory.Harm, HarmText(f))
+	m.memory.setHarm(cmp.Or(m.memory.HarmText, HarmText(f)))
 	f.Processes = nameProcesses(m.Reports, f.Service, f.Color)
 	m.add(finding.LeadingHarm, f)
 }

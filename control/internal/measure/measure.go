@@ -13,6 +13,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/control/internal/baseline"
 	"github.com/bluegreen-go/bluegreen/control/internal/finding"
+	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/control/internal/ramp"
 	"github.com/bluegreen-go/bluegreen/control/internal/response"
 	"github.com/bluegreen-go/bluegreen/control/internal/stats"
@@ -47,7 +48,7 @@ func (m *meter) readCompleteCounts() {
 		sample := m.Counts.Sample(m.decided.RestoredAt, sdk.Blue, sdk.Green)
 		m.memory.Baseline = sample.Recount(m.Counts, m.decided.RestoredAt, m.now.Add(outcome.SlotLength))
 		m.memory.BaselineEnd = m.now
-		m.memory.Harm = ""
+		m.memory.setHarm(message.Message{})
 		m.memory.Episode = Episode{}
 		return
 	}

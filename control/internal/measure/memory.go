@@ -31,6 +31,8 @@ type Memory struct {
 	// Harm says how users fare worse than in the baseline at present, also if that is excused; "" if they do not.
 	// It leaves out the trouble of bystanders.
 	Harm string
+	// HarmText is Harm with its codes, if their texts are equal.
+	HarmText message.Message
 	// Episode has the times of harm that is not excused.
 	Episode Episode
 	// Silence is zero while all busy services report.
@@ -49,13 +51,16 @@ func (m Memory) Load() finding.Load {
 	}
 }
 
-// Summary returns the verdict with which a release ends, or "" if it has nothing to add to the last one.
-func (m Memory) Summary(verdict string) string {
-	tally := message.Join(m.Tally.Message(m.Baseline), m.Skipped.Message()).String()
-	if tally == "" {
-		return m.Harm
+func (m *Memory) setHarm(text message.Message) { m.Harm, m.HarmText = text.String(), text }
+
+// Summary returns the verdict with which a release ends; zero if it has nothing to add to the last one.
+func (m Memory) Summary(verdict message.Message) message.Message {
+	harm := m.HarmText.OrText(m.Harm)
+	tally := message.Join(m.Tally.Message(m.Baseline), m.Skipped.Message())
+	if tally.IsZero() {
+		return harm
 	}
-	return strings.TrimPrefix(cmp.Or(m.Harm, verdict)+"; "+tally, "; ")
+	return message.Join(cmp.Or(harm, verdict), tally)
 }
 
 // Totals adds up the work on which a release completes.

@@ -2,6 +2,7 @@ package measure
 
 import (
 	"github.com/bluegreen-go/bluegreen/control/internal/finding"
+	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/control/internal/response"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -22,10 +23,10 @@ func Welfare(memory Memory, o Observation, colors ...sdk.Color) finding.List {
 	return m.found
 }
 
-// HarmText returns [Memory.Harm] for a finding. It is "" unless the harm is lasting.
-func HarmText(harm finding.Finding) string {
+// HarmText returns [Memory.HarmText] for a finding. It is zero unless the harm is lasting.
+func HarmText(harm finding.Finding) message.Message {
 	if !harm.IsCertain() {
-		return ""
+		return message.Message{}
 	}
-	return response.DescribeHarm(harm.Text).String()
+	return response.DescribeHarm(harm.Text)
 }

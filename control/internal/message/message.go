@@ -130,6 +130,9 @@ func Join(messages ...Message) Message { return joinMessages(semicolonFormat, me
 // JoinWithCommas is like [Join], but separates the messages by commas.
 func JoinWithCommas(messages ...Message) Message { return joinMessages(commaFormat, messages) }
 
+// JoinWith is like [Join], for a format that takes two messages.
+func JoinWith(pair Format, messages ...Message) Message { return joinMessages(pair, messages) }
+
 func joinMessages(pair Format, messages []Message) (joined Message) {
 	if len(messages) > 2 { // in halves, because each level of nesting is encoded again
 		half := len(messages) / 2

@@ -28,6 +28,7 @@ type Stored struct {
 	Overload    response.Span       `yaml:"overload,flow,omitempty"`
 	RestoredAt  time.Time           `yaml:"restoredAt,omitempty"`
 	Harm        string              `yaml:"harm,omitempty"`
+	HarmText    message.Message     `yaml:"harmText,omitempty"` // version 0.8.0 drops it
 	Episode     storedEpisode       `yaml:"episode,flow,omitempty"`
 	Silence     baseline.Silence    `yaml:"silence,flow,omitempty"`
 	Completion  storedCompletion    `yaml:"completion,flow,omitempty"`
@@ -105,6 +106,7 @@ func (s State) Stored() Stored {
 		Overload:    s.Overload,
 		RestoredAt:  s.RestoredAt,
 		Harm:        s.Harm,
+		HarmText:    s.HarmText,
 		Episode:     storedEpisode{s.Episode, s.isEpisodeTold()},
 		Silence:     s.Silence,
 		Completion:  storedCompletion{s.Totals, s.Completion},
@@ -133,6 +135,7 @@ func (s Stored) State(first sdk.Color) State {
 		Traffic:     s.Traffic,
 		RampTraffic: s.RampTraffic,
 		Harm:        s.Harm,
+		HarmText:    s.HarmText,
 		Episode:     s.Episode.Episode,
 		Silence:     s.Silence,
 		Totals:      s.Completion.Totals,

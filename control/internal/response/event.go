@@ -69,6 +69,16 @@ func (e Event) Sentence() string {
 	return e.Reason.String()
 }
 
+var textQuestion = message.Declare("response.question", QuestionPrefix+"%s")
+
+// Message returns the text of [Event.Sentence], with codes unless the event has a share.
+func (e Event) Message() message.Message {
+	if e.Kind == Asked {
+		return textQuestion.New(e.Reason)
+	}
+	return e.Reason.OrText(e.Sentence())
+}
+
 // ApproachEvent returns the event, without its share, for the shares that lead up to a step.
 func ApproachEvent(p Phase, first sdk.Color) Event {
 	switch p {

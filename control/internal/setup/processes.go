@@ -56,7 +56,7 @@ func findUncolored(s *Snapshot, c *Channel) []Finding {
 	if len(blockers) == 0 {
 		return nil
 	}
-	return []Finding{{Text: textUncolored.New(fleet.Summarize(fleet.SortBlockers(blockers))), Remedy: remedySetColor.New()}}
+	return []Finding{{Text: textUncolored.New(fleet.DescribeAll(fleet.SortBlockers(blockers))), Remedy: remedySetColor.New()}}
 }
 
 // maxNamedProcesses keeps the remedy within the size of a stored reason.
@@ -114,7 +114,7 @@ func findTooFewProcesses(s *Snapshot, c *Channel) (all []Finding) {
 // findingPerBlocker returns the findings for blockers whose own text says what is wrong.
 func findingPerBlocker(blockers []fleet.Blocker, remedy string) (all []Finding) {
 	for _, b := range fleet.SortBlockers(blockers) {
-		all = append(all, Finding{Text: message.Text(b.String()), Remedy: message.Text(remedy), Blockers: []fleet.Blocker{b}})
+		all = append(all, Finding{Text: fleet.Describe(b), Remedy: message.Text(remedy), Blockers: []fleet.Blocker{b}})
 	}
 	return all
 }

@@ -78,7 +78,7 @@ func Of(rec *record.Record, in timeline.Input) *timeline.Timeline {
 		State: describeState(rec.State), Reason: rec.State.Why, Users: withBystanders(users, bystanders), Events: history(rec), LastChance: lastChance(rec),
 	}
 	t.Steps, t.StepCount = a.numberedSteps()
-	t.ReasonText = message.Text(t.Reason)
+	t.ReasonText = rec.MessageOf(t.Reason)
 	if e := rec.EventOfReason(); !e.Reason.IsZero() {
 		t.ReasonText = e.Reason
 	}
@@ -174,5 +174,9 @@ func (a *account) addVerdict(t *timeline.Timeline, users timeline.Users) {
 	}
 	if strings.Contains(t.Reason, t.Verdict) {
 		t.Verdict = ""
+	}
+	t.VerdictText = a.rec.MessageOf(t.Verdict)
+	if a.Health != nil && t.VerdictText.Code() == "" {
+		t.VerdictText = a.Health.Message().OrText(t.Verdict)
 	}
 }

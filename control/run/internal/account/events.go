@@ -17,7 +17,7 @@ import (
 // Events returns the changes after a revision in plain words, without those that change nothing for users.
 func Events(rec *record.Record, after int64) (all []timeline.Event) {
 	p := rec.ParsedPlan()
-	r := reader{account: &account{plan: p}}
+	r := reader{account: &account{plan: p, rec: rec}}
 	for _, c := range rec.Log {
 		if c.Revision > after || after == 0 {
 			if e := r.event(c); !e.Text.IsZero() {
@@ -108,10 +108,12 @@ func (r *reader) event(c record.Change) timeline.Event {
 	actor, text, detail := r.describe(c)
 	e := newEvent(c.At, actor, text)
 	e.Revision = c.Revision
-	if e.DetailText = message.Text(detail); !c.Event.Reason.IsZero() {
+	if e.DetailText = r.account.rec.MessageOf(detail); !c.Event.Reason.IsZero() {
 		e.DetailText = c.Event.Reason
 	}
-	e.Detail = e.DetailText.String()
+	if e.Detail = e.DetailText.String(); c.Event.Reason.IsZero() {
+		e.Detail = detail // the message may be longer than the stored text
+	}
 	if actor == timeline.Person {
 		e.By = message.Text(c.By)
 	}

@@ -12,6 +12,7 @@ import (
 
 var (
 	eventSuspicion   = message.Declare("timeline.event.suspicion", "has a suspicion: %s")
+	textOfBystander  = message.Declare("timeline.event.of-bystander", "this service has nothing to do with the release")
 	eventExample     = message.Declare("timeline.event.example", "example: %s")
 	eventNoSuspicion = message.Declare("timeline.event.no-suspicion", "no longer suspects %s")
 )
@@ -50,10 +51,12 @@ func (w *SuspicionWatch) Observe(rec *record.Record, h *gate.Health, table count
 }
 
 func newSuspicion(rec *record.Record, f gate.Finding, table counts.Table, now time.Time) record.Suspicion {
-	s := record.Suspicion{At: now, Figures: record.TruncateReason(f.String())}
+	text := f.Message()
 	if f.IsOfBystander {
-		s.Figures += "; this service has nothing to do with the release"
+		text = message.Join(text, textOfBystander.New())
 	}
+	s := record.Suspicion{At: now, Figures: record.TruncateReason(text.String())}
+	s.Text = text.OrText(s.Figures)
 	if c := rec.CauseOf(f, table); c != nil && len(c.Examples) > 0 {
 		s.Example = &c.Examples[0]
 	}
@@ -61,7 +64,7 @@ func newSuspicion(rec *record.Record, f gate.Finding, table counts.Table, now ti
 }
 
 func suspicionEvent(s record.Suspicion) timeline.Event {
-	text := eventSuspicion.New(s.Figures)
+	text := eventSuspicion.New(s.Text.OrText(s.Figures))
 	if s.Example != nil {
 		text = message.Join(text, eventExample.New(s.Example.Text()))
 	}

@@ -7,14 +7,15 @@ package checks
 import (
 	"cmp"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/gate"
 	"github.com/bluegreen-go/bluegreen/control/internal/baseline"
 	"github.com/bluegreen-go/bluegreen/control/internal/counts"
 	"github.com/bluegreen-go/bluegreen/control/internal/finding"
+	"github.com/bluegreen-go/bluegreen/control/internal/fleet"
 	"github.com/bluegreen-go/bluegreen/control/internal/measure"
+	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/control/internal/monitor"
 	"github.com/bluegreen-go/bluegreen/control/internal/response"
 	"github.com/bluegreen-go/bluegreen/control/run/internal/clock"
@@ -22,7 +23,6 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/run/internal/record"
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/internal/appconfig"
-	"github.com/bluegreen-go/bluegreen/internal/barrier"
 )
 
 // all lists the checks in their order.
@@ -41,7 +41,7 @@ type Check func(s *Snapshot, m *Memory) Result
 // Result is the decision of a check.
 type Result struct {
 	Input record.Input
-	Why   string
+	Why   message.Message
 	Event response.Event // zero unless the response has decided
 	// EndsWait ends the wait before or after a step.
 	EndsWait bool
@@ -158,7 +158,7 @@ func health(s *Snapshot, m *Memory) Result {
 	}
 	var a response.Action
 	m.Response, a = monitor.Respond(m.Response, o, s.Now)
-	result := Result{Input: inputs[a.Kind], Why: a.Event.Sentence(), Event: a.Event}
+	result := Result{Input: inputs[a.Kind], Why: a.Event.Message(), Event: a.Event}
 	switch a.Kind {
 	case response.Stay:
 		return Result{}
@@ -187,8 +187,10 @@ func reportsUnreadable(s *Snapshot, _ *Memory) Result {
 		return Result{}
 	}
 	failure := gates.GateError{Gate: s.Record.HealthGate().Name, Answer: gate.Answer{Verdict: gate.NoAnswer, Text: s.Fleet.Unreadable.Error()}}
-	return Result{Input: record.Fail, Why: failure.Error()}
+	return Result{Input: record.Fail, Why: failure.Message()}
 }
+
+var textFaultyProcesses = message.Declare("reason.faulty-processes", "the release cannot continue with these processes: %s")
 
 // processesFaulty fails a hold. In the other states the release waits already, or its step checks the processes.
 func processesFaulty(s *Snapshot, _ *Memory) Result {
@@ -205,5 +207,5 @@ func processesFaulty(s *Snapshot, _ *Memory) Result {
 	if len(faults) == 0 {
 		return Result{}
 	}
-	return Result{Input: record.Fail, Why: "the release cannot continue with these processes: " + strings.Join(barrier.Describe(faults, maxListedFaults), "; ")}
+	return Result{Input: record.Fail, Why: textFaultyProcesses.New(message.Join(fleet.DescribeEach(faults, maxListedFaults)...))}
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/gate"
+	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/control/run/internal/clock"
 	"github.com/bluegreen-go/bluegreen/control/run/internal/record"
@@ -46,14 +47,27 @@ type GateError struct {
 }
 
 // Error names the gate and includes its last answer.
-func (e *GateError) Error() string {
-	if e.Answer.Verdict != gate.Fails {
-		return fmt.Sprintf("gate %s: %s for too long: %s", e.Gate, e.Answer.Verdict, e.Answer.Text)
+func (e *GateError) Error() string { return e.Message().String() }
+
+var (
+	textNoData      = message.Declare("gate.no-data-too-long", "gate %s: no data for too long: %s")
+	textNoAnswer    = message.Declare("gate.no-answer-too-long", "gate %s: no answer for too long: %s")
+	textFailed      = message.Declare("gate.failed", "gate %s has failed: %s")
+	textFailedOften = message.Declare("gate.failed-often", "gate %s has failed %d times in a row: %s")
+)
+
+// Message returns the text of the error in the form that the panel translates.
+func (e *GateError) Message() message.Message {
+	switch answer := e.Answer.Message(); {
+	case e.Answer.Verdict == gate.NoData:
+		return textNoData.New(e.Gate, answer)
+	case e.Answer.Verdict != gate.Fails:
+		return textNoAnswer.New(e.Gate, answer)
+	case e.Failures == 1:
+		return textFailed.New(e.Gate, answer)
+	default:
+		return textFailedOften.New(e.Gate, e.Failures, answer)
 	}
-	if e.Failures == 1 {
-		return fmt.Sprintf("gate %s has failed: %s", e.Gate, e.Answer.Text)
-	}
-	return fmt.Sprintf("gate %s has failed %d times in a row: %s", e.Gate, e.Failures, e.Answer.Text)
 }
 
 // Gates evaluates the gates of one run. One goroutine may call [Gates.CheckHealth] while another one waits for gates.

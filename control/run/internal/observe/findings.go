@@ -5,7 +5,6 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/control/gate"
 	"github.com/bluegreen-go/bluegreen/control/internal/finding"
-	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/control/internal/retest"
 	"github.com/bluegreen-go/bluegreen/control/internal/stats"
 	"github.com/bluegreen-go/bluegreen/control/run/internal/gates"
@@ -16,7 +15,7 @@ import (
 // failureOf returns the finding for a gate that has failed.
 func failureOf(g *comparingGate) finding.Finding {
 	failure := gates.GateError{Gate: g.Name, Failures: g.failures, Answer: *g.answer}
-	f := finding.Finding{Kind: finding.Worse, Evidence: stats.Certain, Text: message.Text(failure.Error())}
+	f := finding.Finding{Kind: finding.Worse, Evidence: stats.Certain, Text: failure.Message()}
 	if h := g.answer.Health; h != nil && len(h.Findings) > 0 {
 		f.Service = h.Findings[0].Service
 	}
@@ -28,7 +27,7 @@ var symptomByRetest = map[int]finding.Symptom{retest.ForFailures: finding.Failur
 // findingsOf returns the findings in the verdicts of the gates that have not failed.
 func findingsOf(verdicts []*gate.Health, bystanders []string) (found finding.List) {
 	add := func(kind finding.Kind, f gate.Finding) {
-		found = append(found, finding.Finding{Kind: kind, Service: f.Service, Name: f.Name, Text: message.Text(f.String())})
+		found = append(found, finding.Finding{Kind: kind, Service: f.Service, Name: f.Name, Text: f.Message()})
 	}
 	suspectsRelease := slices.ContainsFunc(verdicts, func(h *gate.Health) bool {
 		return slices.ContainsFunc(h.Findings, func(f gate.Finding) bool { return !f.IsOfBystander })

@@ -239,10 +239,15 @@ func (r *Record) DescribeConfig() string {
 	return strings.Join(ids, ", ")
 }
 
+var (
+	textWithConfig = message.Declare("reason.with-config", "with the new content of %s: %s")
+	textEdited     = message.Declare("reason.config-edited", "document %s was edited during the release; the edit is kept: run \"bluegreen rollback %s\" to give it to both colours, then release a file that includes it")
+)
+
 // WithConfigNames adds the changed documents to a finding about the new code.
-func (r *Record) WithConfigNames(why string) string {
+func (r *Record) WithConfigNames(why message.Message) message.Message {
 	if names := r.DescribeConfig(); names != "" && r.Code.Of(r.First()).Runs == NewCode {
-		return "with the new content of " + names + ": " + why
+		return textWithConfig.New(names, why)
 	}
 	return why
 }
@@ -254,8 +259,8 @@ func IsConfigEdit(c ConfigChange, content string) bool {
 }
 
 // DescribeEdit returns the reason why an edit of an original stops the release.
-func (r *Record) DescribeEdit(name appconfig.Name) string {
-	return fmt.Sprintf("document %s was edited during the release; the edit is kept: run \"bluegreen rollback %s\" to give it to both colours, then release a file that includes it", name, r.Channel)
+func (r *Record) DescribeEdit(name appconfig.Name) message.Message {
+	return textEdited.New(name, r.Channel)
 }
 
 // ConfigNames returns the names of the documents.

@@ -114,6 +114,8 @@ type Change struct {
 	Skipped message.Message `yaml:"skipped,omitempty" json:"skipped,omitzero"`
 
 	watch *monitor.State // replaces that of the record; nil in the log
+	// whyText and healthText are Why and Health with their codes; zero in the log.
+	whyText, healthText message.Message
 }
 
 // String returns the change as one line of text.
@@ -228,6 +230,11 @@ func (r *Record) After(c Change, ch *sdk.Channel, now time.Time) (*Record, error
 		changed.MarkOriginalsWritten()
 	}
 	c = r.withEvent(c)
+	if c.Event.Reason.IsZero() { // otherwise the event has the codes
+		changed.keepTexts(c.whyText)
+	}
+	changed.keepTexts(c.healthText)
+	c.whyText, c.healthText = message.Message{}, message.Message{}
 	c.Skipped = changed.skippedSafetySteps(in)
 	c.Health = TruncateReason(c.Health)
 	if slices.Contains([]Input{Fail, GateBad, Ask, AbortTooLate, Abort, Rollback, Witness, Dismiss}, in) {
@@ -250,7 +257,9 @@ func (r *Record) After(c Change, ch *sdk.Channel, now time.Time) (*Record, error
 	}
 	changed.updateWatch(r, in, now)
 	if next.Over() {
-		c.Health = changed.finalVerdict()
+		verdict := changed.finalVerdict()
+		changed.keepTexts(verdict)
+		c.Health = verdict.String()
 	}
 	c.Revision = changed.Revision
 	c.At = now
@@ -263,6 +272,8 @@ func (r *Record) After(c Change, ch *sdk.Channel, now time.Time) (*Record, error
 
 // IsBlockedAbort reports whether the change is a failed attempt of an abort.
 func IsBlockedAbort(c Change) bool { return c.Input == Fail && c.Status == Aborting }
+
+var textAbortBlocked = message.Declare("reason.abort-blocked", "the abort is blocked: %s")
 
 // addToLog completes and appends a change that has led to the record's state. The failed attempts of an
 // abort share one entry, so that they are announced once and do not push the abort out of the log.
@@ -277,7 +288,9 @@ func (r *Record) addToLog(c Change, ch *sdk.Channel) {
 	switch {
 	case IsBlockedAbort(c):
 		c.HasNewCodeTraffic = r.State.Deployed && ch.Share.Of(r.First()) > 0
-		r.State.Why = strings.TrimPrefix(ReasonToGoBack(r.Log)+"; the abort is blocked: "+c.Why, "; ")
+		why := message.Join(r.ReasonOf(ReasonToGoBack(r.Log)), textAbortBlocked.New(r.MessageOf(c.Why)))
+		r.keepTexts(why)
+		r.State.Why = why.String()
 		if wasBlocked && r.Log[last].HasNewCodeTraffic == c.HasNewCodeTraffic {
 			r.Log[last].Why = c.Why
 			return

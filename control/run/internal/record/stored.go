@@ -178,14 +178,16 @@ func (r *Record) CheckSize() error {
 	return err
 }
 
-// Render returns the text of the document. It drops the differences, the oldest changes and then all facts until
-// the text fits the size limit: a long record must not stop a release.
+// Render returns the text of the document. It drops the codes of texts, the differences, the oldest changes and then all
+// facts until the text fits the size limit: a long record must not stop a release.
 func (r *Record) Render() (string, error) {
 	r.APIVersion = r.apiVersion()
 	r.Log = r.Log[max(0, len(r.Log)-maxLogEntries):]
 	for {
 		text, err := r.renderWhole()
-		switch {
+		switch isLarge := len(text) > documents.MaxStoredBytes || errors.Is(err, sdk.ErrTooLarge); {
+		case isLarge && len(r.train.Texts) > 0:
+			r.train.Texts = r.train.Texts[len(r.train.Texts)/2+1:]
 		case len(text) > documents.MaxStoredBytes && len(r.Log) > maxLogEntries/4:
 			r.Log = r.Log[len(r.Log)/4:]
 		case !errors.Is(err, sdk.ErrTooLarge):

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/internal/fleet"
+	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/control/internal/ramp"
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -26,6 +27,8 @@ type train struct {
 	Earlier map[string]ramp.Evidence `yaml:"earlier,flow,omitempty"`
 	// Suspicions has the last suspicions of the gate health.
 	Suspicions []Suspicion `yaml:"suspicions,omitempty"`
+	// Texts has the newest reasons and verdicts with their codes; see [Record.MessageOf].
+	Texts []message.Message `yaml:"texts,omitempty"`
 	// UsualDeployment is the time of a deployment in the earlier releases; 0: unknown.
 	UsualDeployment time.Duration `yaml:"usualDeployment,omitempty"`
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/control/gate"
 	"github.com/bluegreen-go/bluegreen/control/internal/baseline"
+	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/control/internal/monitor"
 	"github.com/bluegreen-go/bluegreen/control/internal/response"
 	"github.com/bluegreen-go/bluegreen/control/plan"
@@ -206,7 +207,7 @@ func (r *Record) AddVerdict(c Change, watch monitor.State, verdict gate.Answer) 
 	c.watch = &watch
 	misleads := (watch.Harm != "" || watch.Episode.Exists()) && HealthState(verdict) == gate.Healthy // two colours that fail alike pass their comparison
 	if r.Step().Phase != plan.Balancing && !misleads {                                               // a verdict on the second colour is about its hosts
-		c.Health = verdict.Text
+		c.Health, c.healthText = verdict.Text, verdict.Message()
 		c.HealthState = HealthState(verdict)
 	}
 	if c.Input == Ask {
@@ -233,9 +234,9 @@ func (r *Record) LastVerdict() string {
 }
 
 // finalVerdict returns the verdict with which the release ends. It adds the number of failed requests.
-func (r *Record) finalVerdict() string {
+func (r *Record) finalVerdict() message.Message {
 	ended := slices.IndexFunc(r.Log, func(c Change) bool { return c.Status == Completed })
-	return r.watch.Summary(LastVerdictIn(r.Log[ended+1:])) // a rollback does not repeat the summary of the release
+	return r.watch.Summary(r.MessageOf(LastVerdictIn(r.Log[ended+1:]))) // a rollback does not repeat the summary of the release
 }
 
 // LastVerdictIn returns the last verdict in a log on the code that is deployed at its end. Good news from before a

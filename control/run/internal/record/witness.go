@@ -52,7 +52,7 @@ var textFailedWitness = message.Declare("response.failed-witness", "the old code
 // failedWitness returns the event for a failed step of a witness. A failed drain says nothing about the old code.
 func (r *Record) failedWitness(c Change) response.Event {
 	second := r.First().Other()
-	e := response.Event{Kind: response.Dismissed, Cause: c.Event.Cause, Color: second, Reason: textFailedWitness.New(message.Color(second), c.Why)}
+	e := response.Event{Kind: response.Dismissed, Cause: c.Event.Cause, Color: second, Reason: textFailedWitness.New(message.Color(second), c.whyText.OrText(c.Why))}
 	if r.Step().Kind != plan.Withdraw {
 		e.Cause = cmp.Or(e.Cause, response.OldCode)
 	}

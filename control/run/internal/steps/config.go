@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/control/run/internal/record"
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/internal/appconfig"
@@ -16,6 +17,8 @@ import (
 
 // editError means that an original was edited, so that the release must not replace it.
 type editError struct{ error }
+
+func (e editError) Unwrap() error { return e.error }
 
 // hashesFor returns the hash that the original must get for the code, and the hash that it may replace.
 // from is "" if the original stays as it is.
@@ -204,7 +207,7 @@ func (e *Executor) findConfigWrites(ctx context.Context, rec *record.Record, cod
 		}
 		if hash := appconfig.Hash(w.original); hash != from && hash != to {
 			if code == record.NewCode {
-				return nil, editError{errors.New(rec.DescribeEdit(c.Name))}
+				return nil, editError{message.Error(rec.DescribeEdit(c.Name), nil)}
 			}
 			continue
 		}

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/internal/fleet"
+	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/control/internal/outbound"
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/control/run/internal/record"
@@ -34,6 +35,8 @@ type Deployer interface {
 	// or has failed.
 	Deploy(ctx context.Context, d record.Deployment) error
 }
+
+var textDeploymentFailed = message.Declare("reason.deployment", "deploy to %s: %s")
 
 // deploy installs code on the colour of the step and blocks until the new processes are there and
 // warm.
@@ -80,7 +83,7 @@ func (e *Executor) deploy(ctx context.Context, s *store.Store, rec *record.Recor
 		calls, err = findNeededCalls(ctx, rec, s, doc)
 	}
 	if err != nil {
-		return e.awaitUntouchedColor(ctx, s, rec, fmt.Errorf("deploy to %s: %w", step.Color, err))
+		return e.awaitUntouchedColor(ctx, s, rec, message.Error(textDeploymentFailed.New(message.Color(step.Color), message.OfError(err)), err))
 	}
 	if !began.IsZero() {
 		limit = max(0, limit-time.Since(began))

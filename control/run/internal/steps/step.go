@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/bluegreen-go/bluegreen/control/internal/difference"
+	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/control/internal/reporting"
 	"github.com/bluegreen-go/bluegreen/control/internal/response"
 	"github.com/bluegreen-go/bluegreen/control/plan"
@@ -14,7 +15,9 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// errByHand follows the name of an operator.
+var textChangedByHand = message.Declare("reason.by-hand", "%s changed the channel manually, to revision %d (%s)")
+
+// errByHand marks an error with that text.
 var errByHand = errors.New("changed the channel manually")
 
 // loadUnchangedChannel returns the rules, or an error if an operator has changed them in the present state.
@@ -25,7 +28,7 @@ func (e *Executor) loadUnchangedChannel(ctx context.Context, rec *record.Record)
 	}
 	takesOver := rec.State.IsRollback() && !doc.Release.Back // an alert may act until the rules have the direction
 	if doc.Revision != rec.Base && doc.Release.ByHand && !takesOver {
-		return nil, fmt.Errorf("%s %w, to revision %d (%s)", doc.Publish.By, errByHand, doc.Revision, doc.Publish.Note)
+		return nil, message.Error(textChangedByHand.New(doc.Publish.By, doc.Revision, doc.Publish.Note), errByHand)
 	}
 	return doc.Channel, nil
 }

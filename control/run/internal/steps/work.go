@@ -8,6 +8,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/control/internal/ramp"
 	"github.com/bluegreen-go/bluegreen/control/internal/response"
 	"github.com/bluegreen-go/bluegreen/control/run/internal/announce"
@@ -54,7 +55,7 @@ type Task struct {
 // Result is the end of a task. Without an input, the next task follows.
 type Result struct {
 	Input record.Input
-	Why   string
+	Why   message.Message
 	Event response.Event // may be zero, or have only a cause
 	// Err is the cause of the input. Without one, it says why an added share is not in force.
 	Err error
@@ -240,9 +241,9 @@ func (e *Executor) resultOfGates(ctx context.Context, rec *record.Record, failed
 	case failed == nil:
 		return e.resultOf(ctx, rec, err)
 	case failed.Harmless:
-		return Result{Input: record.Fail, Why: failed.Error(), Err: failed}
+		return Result{Input: record.Fail, Why: failed.Message(), Err: failed}
 	}
-	return Result{Input: record.GateBad, Why: rec.WithConfigNames(failed.Error()), Err: failed}
+	return Result{Input: record.GateBad, Why: rec.WithConfigNames(failed.Message()), Err: failed}
 }
 
 // resultOf returns the input that follows if an operation could not be done.
@@ -255,17 +256,17 @@ func (e *Executor) resultOf(ctx context.Context, rec *record.Record, err error) 
 		if e.CheckUpToDate(ctx, rec) != nil {
 			return Result{Input: record.Reload}
 		}
-		return Result{Input: record.Fail, Why: err.Error(), Err: err, Event: byOperator} // the release is unchanged, so an operator has changed the channel by hand
+		return Result{Input: record.Fail, Why: message.OfError(err), Err: err, Event: byOperator} // the release is unchanged, so an operator has changed the channel by hand
 	case errors.Is(err, errByHand):
-		return Result{Input: record.Fail, Why: err.Error(), Err: err, Event: byOperator}
+		return Result{Input: record.Fail, Why: message.OfError(err), Err: err, Event: byOperator}
 	case errors.Is(err, sdk.ErrConflict): // another runner or an operator was faster; the next attempt detects which
 		_ = clock.Sleep(ctx, e.PollInterval)
 		return Result{Input: record.Reload}
 	case errors.Is(err, record.ErrIllegal) && rec.State.Status == record.Aborting:
-		return Result{Input: record.AbortTooLate, Why: err.Error(), Err: err}
+		return Result{Input: record.AbortTooLate, Why: message.OfError(err), Err: err}
 	}
 	if _, isEdited := errors.AsType[editError](err); isEdited {
-		return Result{Input: record.GateBad, Why: err.Error(), Err: err}
+		return Result{Input: record.GateBad, Why: message.OfError(err), Err: err}
 	}
-	return Result{Input: record.Fail, Why: err.Error(), Err: err}
+	return Result{Input: record.Fail, Why: message.OfError(err), Err: err}
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/internal/fleet"
+	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/control/internal/setup"
 	"github.com/bluegreen-go/bluegreen/internal/barrier"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -66,9 +67,24 @@ type WaitError struct {
 const maxBlockersInText = 12
 
 // Error returns the condition of the wait and its blockers, one per line.
-func (e *WaitError) Error() string {
-	summary := fmt.Sprintf("channel %s: waited %s for %s at revision %d", e.Channel, e.After.Round(time.Millisecond), e.What, e.Revision)
-	return barrier.ErrorText(summary, e.Cause, e.Holds, maxBlockersInText)
+func (e *WaitError) Error() string { return e.Message().String() }
+
+var (
+	textWaited    = message.Declare("wait.failed", "channel %s: waited %s for %s at revision %d")
+	textWithCause = message.Declare("wait.with-cause", "%s (%s)")
+	textWithLine  = message.Declare("wait.with-line", "%s\n  %s")
+)
+
+// Message returns the text of the error in the form that the panel translates.
+func (e *WaitError) Message() message.Message {
+	text := textWaited.New(e.Channel, e.After.Round(time.Millisecond), conditionMessage(e.What), e.Revision)
+	if e.Cause != nil {
+		text = textWithCause.New(text, message.OfError(e.Cause))
+	}
+	if len(e.Holds) == 0 {
+		return text
+	}
+	return textWithLine.New(text, message.JoinWith(textWithLine, fleet.DescribeEach(e.Holds, maxBlockersInText)...))
 }
 
 // Unwrap returns the reason why the wait ended, or nil if it exceeded its limit.

@@ -6,9 +6,9 @@ import (
 	"sync"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/control/run"
 	"github.com/bluegreen-go/bluegreen/control/store"
-	"github.com/bluegreen-go/bluegreen/control/view"
 	"github.com/bluegreen-go/bluegreen/control/web/internal/state"
 )
 
@@ -45,7 +45,7 @@ func (b *BackgroundRunner) startOperation(ctx context.Context, op *state.Operati
 		defer cancel(nil)
 		now := *op
 		err := do(work, s.With(store.WithProgress(progressInterval), store.WithObserver(func(e store.Event) {
-			now.Text = e.String()
+			now.Text = describeProgress(e, now.Text)
 			b.Operations.Update(now)
 			switch e.(type) {
 			case store.Published, store.Waiting:
@@ -53,9 +53,9 @@ func (b *BackgroundRunner) startOperation(ctx context.Context, op *state.Operati
 			}
 		})))
 		now.StateAtEnd = b.readEndState(op.Channel)
-		now.Status, now.EndedAt, now.Text = state.StatusDone, time.Now(), ""
+		now.Status, now.EndedAt, now.Text = state.StatusDone, time.Now(), message.Message{}
 		if err != nil {
-			now.Status, now.Text = state.StatusFailed, view.Line(err)
+			now.Status, now.Text = state.StatusFailed, message.OfError(err)
 		}
 		b.Operations.Update(now)
 		b.Poller.Wake()

@@ -22,7 +22,7 @@ type preview struct {
 }
 
 type riskView struct {
-	Field        string
+	Field, Code  string
 	Text, Remedy message.Message
 }
 
@@ -44,7 +44,7 @@ func (h *BeginHandler) newPreview(ctx context.Context, p *plan.Plan, text string
 	var risks []riskView
 	for _, r := range found {
 		text, remedy := r.Messages()
-		risks = append(risks, riskView{r.Field, text, remedy})
+		risks = append(risks, riskView{r.Field, r.Code, text, remedy})
 	}
 	services, err := run.NewRunner(h.Store).PreviewServices(ctx, text, p.Stage)
 	if err != nil {

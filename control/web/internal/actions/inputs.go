@@ -8,7 +8,6 @@ import (
 	"net/http"
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/bluegreen-go/bluegreen/control/run"
 	"github.com/bluegreen-go/bluegreen/control/store"
@@ -58,7 +57,7 @@ func (h *InputHandler) newConfirmation(w http.ResponseWriter, r *http.Request) (
 			h.Writer.ShowActionError(w, r, err)
 			return q, false
 		}
-		if q.Warning = strings.Join(p.Warnings, "; "); !p.Aborts && rec.Code.Of(p.Lead.Other()).Wants == run.NewCode {
+		if q.Warning = v.Translate(p.WarningMessage()); !p.Aborts && rec.Code.Of(p.Lead.Other()).Wants == run.NewCode {
 			q.Effect = v.Text("effect.rollback", v.Color(p.Lead), v.Color(p.Lead.Other()))
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/gate"
+	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/control/run"
 	"github.com/bluegreen-go/bluegreen/control/timeline"
 	"github.com/bluegreen-go/bluegreen/control/web/internal/state"
@@ -18,8 +19,8 @@ type HealthView struct {
 	Title   string
 	Text    string   // the cause, or the reason for no verdict
 	Details []string // the further differences
-	// LastRecordedVerdict is the English text of an earlier verdict.
-	LastRecordedVerdict string
+	// LastRecordedVerdict is the text of an earlier verdict.
+	LastRecordedVerdict message.Message
 }
 
 // Health returns how users fare, and the verdict on the new code of a channel.
@@ -34,13 +35,13 @@ func (v *Views) Health(c *state.Channel) (out HealthView) {
 	case showsReasonAsVerdict(c.Release, t), t.Verdict != "" && t.Health != nil:
 		out = v.newVerdict(t.Health)
 	case t.Verdict != "":
-		out = HealthView{Title: v.Text("health.recorded"), LastRecordedVerdict: t.Verdict}
+		out = HealthView{Title: v.Text("health.recorded"), LastRecordedVerdict: t.VerdictText}
 	}
 	out.Users = t.Users
 	return out
 }
 
-// showsReasonAsVerdict reports whether the present verdict replaces the stored reason, which is only in English.
+// showsReasonAsVerdict reports whether the present verdict replaces the stored reason, whose figures are older.
 func showsReasonAsVerdict(rec *run.Record, t *timeline.Timeline) bool {
 	return rec.IsReasonShownBy(t.Health) && !rec.State.ReturnsFirstColor() && !rec.State.IsRollback()
 }

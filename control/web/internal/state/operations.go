@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/control/run"
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/control/web/internal/manual"
@@ -21,7 +22,7 @@ type Operation struct {
 	Move          *manual.Move // a step without a plan
 	UndoRevision  int64        // the target of an undo
 	Status        string
-	Text          string // its current step, or why it failed
+	Text          message.Message // its current step, or why it failed
 	EndedAt       time.Time
 	StateAtEnd    EndState // the zero value: unknown
 	Number        int64    // unique in this panel

@@ -41,6 +41,9 @@ func printObstacles(out *printer.Printer, heading string, all []run.Obstacle) {
 		out.Printf("%s\n", heading)
 	}
 	for _, o := range all {
+		if o.Code == "" {
+			o.Text += " [" + refusalCode + "]"
+		}
 		out.Printf("  ! %s\n", view.OneLine(o.Text))
 	}
 }
@@ -49,17 +52,20 @@ func printObstacles(out *printer.Printer, heading string, all []run.Obstacle) {
 func risksOfRefusals(apply *run.BeginPreview) (risks []foresight.Risk) {
 	for _, o := range apply.Refusals {
 		if o.Code == "" {
-			risks = append(risks, foresight.Risk{Field: "release", Text: refusalPrefix + o.Text})
+			risks = append(risks, foresight.Risk{Field: "release", Text: refusalPrefix + o.Text, Code: refusalCode})
 		}
 	}
 	return risks
 }
 
-const refusalPrefix = "apply refuses this plan: "
+const (
+	refusalPrefix = "apply refuses this plan: "
+	refusalCode   = "unfit-release"
+)
 
 // isInOutlook reports whether [printOutlook] has printed a risk.
 func isInOutlook(apply *run.BeginPreview, risk foresight.Risk) bool {
-	if text, _ := risk.Messages(); apply != nil && apply.Replaces != "" && text.Code() == "risk.release-in-progress" {
+	if apply != nil && apply.Replaces != "" && risk.Code == "release-in-progress" {
 		return true
 	}
 	return apply != nil && slices.ContainsFunc(slices.Concat(apply.Refusals, apply.Waits), func(o run.Obstacle) bool {

@@ -160,7 +160,7 @@ func readPreviewData(ctx context.Context, client *session.Client, p *plan.Plan, 
 		*e, *risks = data, sources.SubscriptionRisks(reports, data.Channel.Services)
 		warning, err := run.NewRunner(s).OlderPlanWarning(ctx, p)
 		if warning != "" {
-			*risks = append(*risks, foresight.Risk{Field: "release", Text: "warning: " + warning, Mend: "apply it only if you want to go back"})
+			*risks = append(*risks, foresight.Risk{Field: "release", Text: "warning: " + warning, Mend: "apply it only if you want to go back", Code: "older-plan"})
 		}
 		return err
 	})
