@@ -10,6 +10,9 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
+// String returns the finding with the figures of both colours.
+func (f Finding) String() string { return f.Message().String() }
+
 // Message returns the text of the finding in the form that the panel translates.
 func (f Finding) Message() message.Message {
 	text := textFinding.New(strings.TrimSpace(f.Service+" "+f.Operation), f.describeFigures())
@@ -40,9 +43,9 @@ func (f Finding) describeFigures() message.Message {
 	switch f.Measure {
 	case compare.Outcome:
 		return textOutcome.New(f.Result, bad, all, unit, own, oldBad, oldAll, old)
-	case "left":
+	case compare.Left:
 		return textLeft.New(bad, all, unit, own, oldBad, oldAll, old)
-	case "canceled":
+	case compare.Canceled:
 		return textCanceled.New(bad, all, own, oldBad, oldAll, old)
 	case compare.NewWork:
 		return textNewWork.New(bad, all, unit, own, old)

@@ -206,20 +206,6 @@ func (h *Health) Details() []Finding {
 	return all[:min(len(all), most)]
 }
 
-func formatNames(all []string) string {
-	if len(all) > maxListedNames {
-		return fmt.Sprintf("%s and %d more", strings.Join(all[:maxListedNames], ", "), len(all)-maxListedNames)
-	}
-	return strings.Join(all, ", ")
-}
-
-func plural(n int64, noun string) string {
-	if n == 1 {
-		return "1 " + noun
-	}
-	return formatThousands(n) + " " + noun + "s"
-}
-
 func listNames(all []string) message.Message {
 	if len(all) > maxListedNames {
 		return textMoreNames.New(strings.Join(all[:maxListedNames], ", "), len(all)-maxListedNames)

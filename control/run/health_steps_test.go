@@ -45,7 +45,7 @@ func TestEachRunnerContinuesTheAddedShares(t *testing.T) {
 			rec, _ = runUntilStatus(t, w, watchedPlan, Running)
 		}
 		wantText(t, shiftsOf(rec), `^green 60%, green 70%, green 80%, green 90%, green 100%, green (19|20|21)%$`)
-		wantText(t, rec.LastVerdict(), `^healthy after .*; 0 of \d{4} requests failed in the release, and 0 of \d+ in the baseline$`)
+		wantText(t, rec.LastVerdict(), `^healthy after .*; 0 of \d{4} requests failed in the release \(estimated\), and 0 of \d+ in the baseline$`)
 	})
 }
 
@@ -169,7 +169,7 @@ func TestLateFaultIsAnnouncedAndStopsAReleaseWithoutAWitness(t *testing.T) {
 		if _, err := w.newRunner().Override(t.Context(), "checkout", plan.HealthName, "the bank is down"); err != nil {
 			t.Fatal(err)
 		}
-		wantText(t, w.submitAndRun(Retry, Completed).LastVerdict(), `^worse than before the release: .*; \d{4} of \d+ requests failed in the release`)
+		wantText(t, w.submitAndRun(Retry, Completed).LastVerdict(), `^worse than before the release: .*; \d{4} of \d+ requests failed in the release \(estimated\)`)
 	})
 }
 

@@ -133,8 +133,8 @@ func TestRecoveryWeighsGoodAgainstBadWork(t *testing.T) {
 func TestTallyTakesItsPartOfALongInterval(t *testing.T) {
 	c := Counts{completeUntil: 13, entries: []outcome.Interval{{From: 10, To: 14, Counts: outcome.Counts{Ended: 400, Failed: 40}}}}
 	tally := Tally{Until: 11}.Add(c)
-	wantText(t, "20 of 200 requests failed in the release", tally.Message(nil))
-	wantText(t, "20 of 200 requests failed in the release, and 1 of 50 in the baseline", tally.Message(Sample{{Subject: wholeRequests, Ended: 50, Failed: 1}}))
+	wantText(t, "20 of 200 requests failed in the release (estimated)", tally.Message(nil))
+	wantText(t, "20 of 200 requests failed in the release (estimated), and 1 of 50 in the baseline", tally.Message(Sample{{Subject: wholeRequests, Ended: 50, Failed: 1}}))
 }
 
 func TestThresholdsOfLevels(t *testing.T) {

@@ -67,7 +67,7 @@ func TestTallyTellsOfClientsThatLeaveMoreOften(t *testing.T) {
 		usual := s.counts().Sample(time.Time{}, sdk.Green)
 		left += s.serveImpatient(40, 0.1, true, true)
 		s.serveImpatient(20, 0, true, true)
-		want := fmt.Sprintf("0 of %d requests failed in the release, and 0 of %d in the baseline", s.tally.Ended, usual.Users().Ended)
+		want := fmt.Sprintf("0 of %d requests failed in the release (estimated), and 0 of %d in the baseline", s.tally.Ended, usual.Users().Ended)
 		if isTold {
 			want += fmt.Sprintf("; %d of %d clients left before the answer, 0 of %d before the release", left, s.tally.Ended, usual.Users().Ended)
 		}

@@ -6,7 +6,7 @@ import (
 )
 
 // Tally counts the whole requests of a release. Reports have only the newest requests, so a tally may lack those
-// of a time without a runner.
+// of a time without a runner. It is an estimate: a report does not say in which of its slots a request has ended.
 type Tally struct {
 	Ended  int64        `yaml:"ended,omitempty"`
 	Failed int64        `yaml:"failed,omitempty"`
@@ -33,7 +33,7 @@ func (t Tally) Add(c Counts) Tally {
 }
 
 var (
-	textTally  = message.Declare("harm.tally", "%d of %d requests failed in the release")
+	textTally  = message.Declare("harm.tally", "%d of %d requests failed in the release (estimated)")
 	textBefore = message.Declare("harm.tally-before", "%s, and %d of %d in the baseline")
 )
 

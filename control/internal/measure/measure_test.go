@@ -87,7 +87,7 @@ func TestFailuresBecomeFindings(t *testing.T) {
 	if got := in.Findings.First(finding.ServedLately).Unserved().Rate(); math.Abs(got-0.5) > 0.1 {
 		t.Errorf("got %v unserved, want half", got)
 	}
-	if got := r.memory.Summary(message.Text("healthy")).String(); !strings.HasPrefix(got, "worse than before") || !strings.Contains(got, "failed in the release") {
+	if got := r.memory.Summary(message.Text("healthy")).String(); !strings.HasPrefix(got, "worse than before") || !strings.Contains(got, "failed in the release (estimated)") {
 		t.Errorf("got the summary %q, want the harm and the tally", got)
 	}
 	if !r.serve(10, sdk.Neutral).Findings.Has(finding.Episode) || r.serve(30, sdk.Neutral).Findings.Has(finding.Episode, finding.Harm, finding.Excess) {

@@ -55,7 +55,7 @@ func TestMessageIsEqualAfterJSONRoundTrip(t *testing.T) {
 }
 
 func TestDeclaredListsFormatsWithTheirArguments(t *testing.T) {
-	if got, want := Declared(), []Format{blueFormat, commaFormat, greenFormat, semicolonFormat, loadFormat}; !slices.Equal(got, want) {
+	if got, want := Declared(), []Format{blueFormat, concatenationFormat, commaFormat, greenFormat, semicolonFormat, loadFormat}; !slices.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 	if got := loadFormat.NumArgs(); got != 3 {

@@ -1,9 +1,11 @@
 package world
 
 import (
+	"context"
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/run"
@@ -22,6 +24,11 @@ func (w *world) followAdvice() {
 	w.command("plan", file)
 	w.startCommand("apply", file)
 	w.reach("start")
+	ctx, stop := context.WithCancel(w.ctx)
+	var colleague sync.WaitGroup
+	defer colleague.Wait()
+	defer stop()
+	colleague.Go(func() { w.readDisplays(ctx) })
 	suspicions := 0
 	for lastRead := time.Now(); w.elapsed() < releaseLimit; time.Sleep(time.Second) {
 		rec := w.record.Load()

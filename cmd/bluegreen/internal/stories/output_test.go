@@ -10,11 +10,12 @@ import (
 )
 
 var (
-	commandInJournal = regexp.MustCompile(`(?m)^ *[\d.]+ (?:(\$ bluegreen (plan|apply|status|promote|rollback|report) .*|\$ bluegreen .*)|    (plan|apply|status|promote|rollback|report)(/\d+): (.*))$`)
+	commandInJournal = regexp.MustCompile(`(?m)^ *[\d.]+ (?:(\$ bluegreen (plan|apply|status|promote|rollback|report|panel) .*|\$ bluegreen .*)|    (plan|apply|status|promote|rollback|report|panel)(/\d+): (.*))$`)
 	planPath         = regexp.MustCompile(`\S+/(\w+\.yaml)`)
 	randomID         = regexp.MustCompile(`\b[0-9a-f]{32}\b`)
-	// longWait matches the lines after 30 s without an event, which a wait of about that length has only in some runs.
-	longWait = regexp.MustCompile(`(?m)^… .*\n(    .*\n)*`)
+	// longWait matches the lines after 30 s without an event, which a wait of about that length has only in some runs, and
+	// what a colleague reads then. [checkDisplays] compares these with each other.
+	longWait = regexp.MustCompile(`(?m)^… .*\n(    .*\n)*|^\$ bluegreen (panel .*|status .* --by colleague)\n([^$].*\n)*`)
 	// varyingFigure matches times and counts, which differ between runs, and percentages, which must not.
 	varyingFigure = regexp.MustCompile(`\b\d[\d.,:ms]*%?`)
 	// padding matches the space after a count in a table, which depends on its digits.
@@ -55,7 +56,7 @@ func terminalOf(journal string) string {
 
 // withoutChance removes what differs between the runs of one story.
 func withoutChance(text string) string {
-	text = failedWork.ReplaceAllString(text, "requests failed on")
+	text = failedWork.ReplaceAllString(longWait.ReplaceAllString(text, ""), "requests failed on")
 	if eitherColor.MatchString(text) {
 		text = chanceComparison.ReplaceAllString(eitherColor.ReplaceAllString(text, "$1 either"), "")
 	}
@@ -63,7 +64,7 @@ func withoutChance(text string) string {
 	text = firstEvidence.ReplaceAllString(text, "$1: $2\n")
 	text = randomID.ReplaceAllString(text, "ID")
 	text = padding.ReplaceAllString(text, "$1  ")
-	return varyingFigure.ReplaceAllStringFunc(longWait.ReplaceAllString(text, ""), func(figure string) string {
+	return varyingFigure.ReplaceAllStringFunc(text, func(figure string) string {
 		if strings.HasSuffix(figure, "%") {
 			return figure
 		}
@@ -87,6 +88,7 @@ func TestWholeOutput(t *testing.T) {
 }
 
 // TestOutputOfANight has all that an operator reads: plan, apply, status at each stop and each suspicion, and the report.
+// It also has status and the panel during each long wait.
 func TestOutputOfANight(t *testing.T) {
 	const ramp = "ramp: {steps: [50], hold: auto}\n"
 	const manual = "verify: {manual: true}\n"
@@ -96,6 +98,7 @@ func TestOutputOfANight(t *testing.T) {
 	const longHold = "ramp: {steps: [50], hold: 90s, maxHold: 5m}\n"
 	for name, tt := range map[string]struct{ story, plan string }{
 		"slow-deployment": {"train=5 deploy=slow", ramp},
+		"queued-restarts": {"train=14 deploy=early", ramp},
 		"acceptance":      {"train=5", acceptance},
 		"bystander":       {"train=5 stale:pay@share-blue", acceptance},
 		"suspicion":       {"services=1 rate=2 bad:order-fails@start", "ramp: {steps: [10], hold: auto}\n"},
@@ -104,7 +107,11 @@ func TestOutputOfANight(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s := parse(t, "processes=1 rate=6 "+tt.story)
 			s.Plan, s.FollowsAdvice = tt.plan, true
-			compareWithGoldenFile(t, "night-"+name, tell(t, s, 1).Journal)
+			journal := tell(t, s, 1).Journal
+			if blockers := checkDisplays(t, journal); blockers == 0 && name == "queued-restarts" {
+				t.Error("got no blocker to compare")
+			}
+			compareWithGoldenFile(t, "night-"+name, journal)
 		})
 	}
 }

@@ -101,7 +101,7 @@ func (a *account) usersByRecord() (u timeline.Users) {
 	u.Text = message.Join(a.watch.Tally.Message(a.watch.Baseline), a.watch.Skipped.Message())
 	if a.watch.Harm != "" {
 		u.State = timeline.Worse
-		u.Text = message.Join(message.Text(a.watch.Harm), u.Text)
+		u.Text = message.Join(a.watch.HarmText.OrText(a.watch.Harm), u.Text)
 	}
 	if troubled := a.watch.Told.Bystanders; len(troubled) > 0 {
 		u.Text = message.Join(u.Text, usersPastBystanders.New(strings.Join(troubled, ", ")))
