@@ -48,10 +48,12 @@ func (w *world) followAdvice() {
 	w.judge.breaks(stuck, "%s after %v", w.record.Load().State.StatusText(), releaseLimit)
 }
 
-// typeAdvice runs status, and then the command that it advises. A person with a pending fix waits for that instead.
+// typeAdvice reads status and the panel, and then runs the command that status advises.
+// A person with a pending fix waits for that instead.
 func (w *world) typeAdvice() {
 	known := len(w.journalText())
 	w.command("status", channelName)
+	w.readPanel(w.ctx)
 	advice := advisedCommand.FindStringSubmatch(w.journalText()[known:])
 	awaitsFix := !w.operator.hasReplaced.Load() && slices.ContainsFunc(w.Events, func(e Event) bool { return e.Kind == "hotfix" })
 	switch {

@@ -12,15 +12,20 @@ var (
 	reasonLine  = regexp.MustCompile(`(?m):     (until|waits for): (.*?)(?:, in \d\S*)?$`)
 	// lookOfColleague matches all from the colleague's status to the end of the Chinese panel.
 	lookOfColleague = regexp.MustCompile(`--by colleague\n((?s:.*?))\$ bluegreen panel \(en\)\n((?s:.*?))\$ bluegreen panel \(zh\)\n((?:.* panel/.*\n)*)`)
-	linesOfApply    = regexp.MustCompile(`(?m)^.* apply/\d+: .*\n`)
+	// englishInPanel matches a Chinese page with a text that is marked as English, or with four English words in a row.
+	englishInPanel = regexp.MustCompile(`panel/\d+1: .*(\[en\]|\b[a-z]+ [a-z]+ [a-z]+ [a-z]+\b).*`)
+	linesOfApply   = regexp.MustCompile(`(?m)^.* apply/\d+: .*\n`)
 	// processBlocker matches the process and the detail of a blocker. The panel words its kind differently.
 	processBlocker = regexp.MustCompile(`^\S+/\w+ (?:\S+ (\[\S+\]) )?\S+ (.*)`)
 )
 
-// checkDisplays fails if status or the panel lack a reason that apply has printed for a wait. It returns the number of
-// blockers that it has compared.
+// checkDisplays fails if status or the panel lack a reason that apply has printed for a wait, or if the Chinese panel
+// has English. It returns the number of blockers that it has compared.
 func checkDisplays(t *testing.T, journal string) (blockers int) {
 	t.Helper()
+	if line := englishInPanel.FindString(journal); line != "" {
+		t.Errorf("the Chinese panel has an English text: %s", line)
+	}
 	for _, at := range waitOfApply.FindAllStringSubmatchIndex(journal, -1) {
 		step, reasons := journal[at[2]:at[3]], journal[at[4]:at[5]]
 		look := lookOfColleague.FindStringSubmatchIndex(journal[at[1]:])
@@ -38,8 +43,8 @@ func checkDisplays(t *testing.T, journal string) (blockers int) {
 				inPanel, inChinese = p[1:], p[1]
 				blockers++
 			}
-			if !strings.Contains(status, m[1]+": "+m[2]) || !containsAll(english, inPanel) || !strings.Contains(chinese, inChinese) || strings.Contains(chinese, "[en]") {
-				t.Errorf("want %q in each display, and no English in the Chinese one; got\n%s%s%s", m[2], status, english, chinese)
+			if !strings.Contains(status, m[1]+": "+m[2]) || !containsAll(english, inPanel) || !strings.Contains(chinese, inChinese) {
+				t.Errorf("want %q in each display; got\n%s%s%s", m[2], status, english, chinese)
 			}
 		}
 	}

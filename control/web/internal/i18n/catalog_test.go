@@ -148,3 +148,20 @@ func TestEveryEnumValueHasText(t *testing.T) {
 		}
 	}
 }
+
+// docs/zh-CN/terms.md has the terms.
+func TestChineseTextsUseTheTermsOfTheManual(t *testing.T) {
+	zh, err := Load("zh")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, texts := range []map[string]string{zh.texts, zh.Messages} {
+		for name, text := range texts {
+			for other, term := range map[string]string{"发布进程": "执行进程", "基础消费组": "原消费组", "积压": "堆积", "通道": "发布组", "排空": "摘流"} {
+				if strings.Contains(text, other) {
+					t.Errorf("%s: got %s, want %s", name, other, term)
+				}
+			}
+		}
+	}
+}
