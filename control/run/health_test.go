@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/plan"
+	"github.com/bluegreen-go/bluegreen/control/timeline"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
@@ -106,6 +107,13 @@ func TestBadCodeIsAborted(t *testing.T) {
 				rec, seen := runUntilStatus(t, w, healthPlan+tt.plan+"\n", Aborted)
 				if rec.State.Status != Aborted || !strings.Contains(rec.State.Why, "has failed: worse: ") || !strings.Contains(rec.State.Why, "calls failed on blue") {
 					t.Fatalf("ended as %+v", rec.State)
+				}
+				stored, err := w.newRunner().Get(t.Context(), "checkout")
+				if err != nil {
+					t.Fatal(err)
+				}
+				if why := stored.Timeline(timeline.Input{}).ReasonText; why.Code() != "gate.failed" || stored.Summary().WhyText != why {
+					t.Errorf("got the stored reason %#v, want one that the panel and its history translate", why)
 				}
 				if bad := seen[len(seen)-2]; bad.Input != GateBad || bad.Step != tt.step {
 					t.Errorf("got %v, want a failed gate in the step %s", bad, tt.step)
