@@ -90,7 +90,7 @@ func (r readBackReport) PublishAppMetadata(application, revision string, metadat
 // isMissing reports whether Nacos answers that it has no such metadata: dubbo-go then parses an empty text.
 // A refused read says nothing about the document.
 func (r readBackReport) isMissing(application, revision string) bool {
-	_, err := r.MetadataReport.GetAppMetadata(application, revision)
+	_, err := r.GetAppMetadata(application, revision)
 	_, isEmpty := errors.AsType[*json.SyntaxError](err)
 	return isEmpty
 }

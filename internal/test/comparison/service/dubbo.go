@@ -28,6 +28,8 @@ type Endpoint struct {
 func (e *Endpoint) Reference() string { return e.key }
 
 // Get is the only method of the interface.
+//
+//nolint:unparam // dubbo-go exports only methods that return an error
 func (*Endpoint) Get(_ context.Context, request *wrapperspb.StringValue) (*wrapperspb.StringValue, error) {
 	answer(request.GetValue())
 	return request, nil

@@ -25,7 +25,7 @@ var (
 	target    = flag.String("target", "", "gRPC and HTTP: the address to call")
 	discovers = flag.Bool("discovers", false, "gRPC and HTTP: with the SDK, register the server and find the target in Nacos")
 	install   = flag.Bool("install", false, "start with nacos.Start and rpc.Install")
-	hangs     = flag.Bool("hangs", false, "without the SDK, do not work around the stop of dubbo.Load")
+	hangs     = flag.Bool("hangs", false, "without the SDK, do not work around the stop of dubbo.Load") //nolint:unused // plain.go reads it
 	deadline  = flag.Duration("deadline", time.Minute, "deadline of a first call")
 )
 
