@@ -19,6 +19,7 @@
 //	c, err := rmq.NewPushConsumer(app, options...)      // in place of rocketmq.NewPushConsumer
 //	err := cron.Add(app, "reprice", "0 * * * *", run)   // a timed job, package job/cron
 //	err := worker.Add(app, "orders", consume)           // any other queue or poller, package worker
+//	app.Go(ctx, "export", export)                       // work that outlives its request
 //	err := app.Metrics(otel.Meter("seat"))              // all metrics of the above
 //
 // These functions cover the usual cases. The packages sdk, tracing, registry, rpc, mq and job have
@@ -141,6 +142,15 @@ func (a *App) Tracer() *tracing.Tracer { return a.tracer }
 // Draining returns a channel that is closed while the colour of this process is being drained, and when
 // the process stops. End endless streams then. See [sdk.Client.Draining].
 func (a *App) Draining() <-chan struct{} { return a.client.Draining() }
+
+// Go runs f in a goroutine of its own, for work that outlives its request and that ends, such as an export:
+//
+//	app.Go(r.Context(), "export", func(ctx context.Context) { export(ctx, id) })
+//
+// The work keeps the colour of the request, and a drain and a stop wait for it by its name. See [tracing.Tracer.Go].
+func (a *App) Go(ctx context.Context, name string, f func(context.Context)) {
+	a.tracer.Go(ctx, name, f)
+}
 
 // Metrics exports all metrics of the process with a meter until the process stops. This includes
 // consumers and jobs that are created later.

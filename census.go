@@ -1,10 +1,14 @@
 package bluegreen
 
 import (
+	"context"
 	"runtime/debug"
+
+	"google.golang.org/grpc"
 
 	"github.com/bluegreen-go/bluegreen/internal/census"
 	"github.com/bluegreen-go/bluegreen/internal/inventory"
+	"github.com/bluegreen-go/bluegreen/internal/lostcontext"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -15,6 +19,7 @@ func (a *App) startCensus(intended []string) {
 	if libraries, ok := inventory.FindLibraries(build); ok {
 		a.client.AddPart(inventory.LibrariesSection, sdk.SectionFunc(func() any { return libraries }))
 	}
+	lostcontext.Of(a.client).Plain.RecognizeGRPC(func(ctx context.Context) bool { return grpc.ServerTransportStreamFromContext(ctx) != nil })
 	id, recorder := a.client.Identity(), census.Of(a.client)
 	recorder.Enable(id.Color != sdk.Neutral, a.client.Recheck)
 	for _, item := range intended {

@@ -2,6 +2,7 @@ package rpc
 
 import (
 	"context"
+	"maps"
 	"strings"
 
 	"dubbo.apache.org/dubbo-go/v3/common/constant"
@@ -40,4 +41,13 @@ func decisionsInAttachments(ctx context.Context) (text string) {
 		}
 	}
 	return strings.TrimSuffix(text, sdkCallerSuffix)
+}
+
+// withOwnAttachments copies the attachments of a received call. dubbo-go uses the same map for its reply, and adds a value
+// there with which each later call of that context would fail.
+func withOwnAttachments(ctx context.Context) context.Context {
+	if attachments, ok := ctx.Value(constant.AttachmentKey).(map[string]any); ok {
+		return context.WithValue(ctx, constant.AttachmentKey, maps.Clone(attachments))
+	}
+	return ctx
 }

@@ -30,3 +30,12 @@ func TestOnlyAReceivedCallMakesAContextARequest(t *testing.T) {
 		}
 	}
 }
+
+func TestDetachedContextKeepsTheAttachmentsOfTheRequest(t *testing.T) {
+	received := map[string]any{"tenant": "a"}
+	work := tracing.Detach(context.WithValue(&incomingCall{Context: t.Context()}, constant.AttachmentKey, received))
+	received["of the reply"] = true
+	if got, _ := work.Value(constant.AttachmentKey).(map[string]any); len(got) != 1 || got["tenant"] != "a" {
+		t.Errorf("got %v, want only the tenant", got)
+	}
+}

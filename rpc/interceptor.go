@@ -54,10 +54,7 @@ func (i *interceptor) Invoke(ctx context.Context, next base.Invoker, inv base.In
 // findOrCreateTrail returns the trail of the request from the context. If there is none, it creates one from
 // the attachments, which the caller may have copied, or else starts a new request.
 func (i *interceptor) findOrCreateTrail(ctx context.Context, inv base.Invocation) (context.Context, *tracing.Trail) {
-	if trail := tracing.FromContext(ctx); trail != nil {
-		return ctx, trail
-	}
-	if text, ok := inv.GetAttachment(tracing.Key); ok {
+	if text, ok := inv.GetAttachment(tracing.Key); ok && tracing.FromContext(ctx) == nil {
 		return i.tracer.ReceiveDirect(ctx, strings.TrimSuffix(text, sdkCallerSuffix))
 	}
 	return i.tracer.StartCall(ctx, inv.MethodName(), nil)

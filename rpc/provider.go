@@ -16,6 +16,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/census"
 	"github.com/bluegreen-go/bluegreen/internal/healthcheck"
 	"github.com/bluegreen-go/bluegreen/internal/input/attributes"
+	"github.com/bluegreen-go/bluegreen/internal/lostcontext"
 	"github.com/bluegreen-go/bluegreen/internal/outcome"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/tracing"
@@ -142,8 +143,11 @@ func (f *providerFilter) newCall(ctx context.Context, trail *tracing.Trail) *inc
 
 // Value implements context.Context.
 func (c *incomingCall) Value(key any) any {
-	if key == (incomingCallKey{}) {
+	switch key {
+	case incomingCallKey{}:
 		return c
+	case lostcontext.CopierKey{}:
+		return lostcontext.Copier(withOwnAttachments)
 	}
 	return c.Context.Value(key)
 }

@@ -10,6 +10,7 @@ import (
 	"dubbo.apache.org/dubbo-go/v3/graceful_shutdown"
 	"dubbo.apache.org/dubbo-go/v3/metrics/probe"
 
+	"github.com/bluegreen-go/bluegreen/internal/background"
 	"github.com/bluegreen-go/bluegreen/internal/stopphase"
 	"github.com/bluegreen-go/bluegreen/rpc/internal/workaround"
 )
@@ -81,6 +82,8 @@ func (in *Installed) stop(ctx context.Context) error {
 		return graceful_shutdown.Shutdown(ctx)
 	}
 	s := workaround.Shutdown{Settings: in.shutdownConfig, RunningHandlers: &in.runningHandlers, CallbacksDone: in.callbacksDone, Log: in.tracer.Client().Logger()}
+	work := background.Of(in.tracer.Client())
+	s.HasBackgroundWork = func() bool { return !work.IsIdle() }
 	if err := in.checkDeregistered(ctx); err != nil {
 		s.Log.Warn("bluegreen: failed to deregister; notifying connected callers of the shutdown directly", "error", err)
 		s.NotifyCallers(ctx)

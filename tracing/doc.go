@@ -16,7 +16,7 @@
 // [Tracer.Transport]; package rpc does the same for dubbo-go. Code that starts requests itself,
 // such as a timer, calls [Tracer.Start]. Code that receives the text in another way calls
 // [Tracer.Receive]. Both return a trail. The request counts as in flight between [Trail.Open] and
-// [Trail.Close]. A goroutine that outlives its request uses a context from [Detach].
+// [Trail.Close]. [Tracer.Go] starts work that outlives its request.
 //
 // # Carriers
 //

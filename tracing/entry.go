@@ -98,7 +98,9 @@ func (h *handler) forward(w http.ResponseWriter, r *http.Request, ch *sdk.Channe
 		}
 	}
 	d := hop.Delivery{Ticket: hop.Ticket{Decisions: trail.Text()}, Peers: peers.Peers(), User: user, Entry: peers}
-	return peers.Link.Forward(r.Context(), t.trackUpgrade(w, r), r, d)
+	w, upgraded := t.trackUpgrade(w, r)
+	defer upgraded.endHandler()
+	return peers.Link.Forward(r.Context(), w, r, d)
 }
 
 // finishForwarded tells the client if the peer has not answered completely.

@@ -101,6 +101,5 @@ func (t *Trail) closeWith(r Result, isStream bool) {
 		}
 		t.countOutcome(&r)
 	}
-	t.hasEnded = true
-	t.finishIfIdle()
+	t.end()
 }

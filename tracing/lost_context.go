@@ -10,7 +10,8 @@ import (
 )
 
 // StartCall works like [Tracer.Start] for an outgoing call to target, which is a method or a
-// service. If the process serves requests and ctx belongs to none, the log and the report name the target.
+// service. A request that has ended may leave a drained colour, see [Detach]. If the process
+// serves requests and ctx belongs to none, the log and the report name the target.
 func (t *Tracer) StartCall(ctx context.Context, target string, attributes sdk.Attributes) (context.Context, *Trail) {
 	if ctx, trail := t.findRequest(ctx, target); trail != nil {
 		return ctx, trail
@@ -21,6 +22,7 @@ func (t *Tracer) StartCall(ctx context.Context, target string, attributes sdk.At
 // findRequest returns the trail for a call to target; nil if its request has none, or there is no request.
 func (t *Tracer) findRequest(ctx context.Context, target string) (context.Context, *Trail) {
 	if trail, ok := lostcontext.Value(ctx, contextKey{}).(*Trail); ok {
+		t.leaveDrainedColors(trail, target)
 		return ctx, trail // nil if the program has hidden it
 	}
 	if text := t.lostContexts.Decisions(ctx); text != "" {
@@ -39,6 +41,15 @@ func lostContextDetector(client *sdk.Client, recorder *outcome.Recorder) *lostco
 			client.Logger().Warn("bluegreen: this process makes calls without the context of a request, so one request can use both colours; "+
 				"pass the request's context, or begin background work with Tracer.Start", "target", target)
 			addPart.Do(func() { client.AddPart(lostcontext.Section, sdk.SectionFunc(func() any { return d.Targets() })) })
+			client.Recheck()
+		}
+		var addServersPart sync.Once
+		d.Plain.OnFound = func() {
+			client.Logger().Warn("bluegreen: this process serves requests past the SDK, so one request can use both colours; "+
+				"serve HTTP with app.ListenAndServe, and gRPC with bggrpc.ServerOptions", "servers", d.Plain.Named())
+			addServersPart.Do(func() {
+				client.AddPart(lostcontext.PlainServersSection, sdk.SectionFunc(func() any { return d.Plain.Named() }))
+			})
 			client.Recheck()
 		}
 		return d

@@ -123,6 +123,7 @@ func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	h.tracer.Wait(r.Context())
+	h.tracer.lostContexts.Plain.Cover(r.Context())
 	switch {
 	case h.config.peers != nil && hop.IsHop(r):
 		h.serveHop(w, r)
@@ -175,7 +176,8 @@ func (h *handler) serve(w http.ResponseWriter, original, r *http.Request, trail 
 	if isRecorded {
 		w = trail.response.withInterfaces()
 	}
-	w = h.tracer.trackUpgrade(w, r)
+	w, upgraded := h.tracer.trackUpgrade(w, r)
+	defer upgraded.endHandler()
 	isCutOff, method := false, r.Method // the handler may change the request
 	h.tracer.Handle(trail, Operation{Path: r.URL.Path, IsStream: isWebSocket(r)}, func() Result {
 		defer trail.setRouteFromPattern(r)

@@ -81,7 +81,7 @@ var processStart = time.Now().Add(-1)
 func (t *Trail) startLatencyTimer() {
 	recorder := t.counters.outcomes
 	if t.seed%latencySampleRatio == 0 || recorder.ShouldTime() {
-		t.startedAt = time.Since(processStart)
+		t.changedAt = time.Since(processStart)
 	}
 	if t.isTester() {
 		recorder.TesterRequestsInFlight.Add(1)
@@ -92,8 +92,8 @@ func (t *Trail) startLatencyTimer() {
 func (t *Trail) countOutcome(r *Result) {
 	t.running.End()
 	took, isTester := outcome.Untimed, t.isTester()
-	if t.startedAt != 0 {
-		took = time.Since(processStart) - t.startedAt
+	if t.changedAt != 0 {
+		took = time.Since(processStart) - t.changedAt
 	}
 	if isTester {
 		t.counters.outcomes.TesterRequestsInFlight.Add(-1)

@@ -23,7 +23,7 @@ type Tracer struct {
 	logParseErrorOnce sync.Once   // for the first text that cannot be parsed
 
 	lostContexts     *lostcontext.Detector
-	hijackedConns    *hijackedConns
+	process          *processState
 	dns              *dnsReport
 	traces           *recentTraces
 	census           *census.Recorder
@@ -34,6 +34,8 @@ type Tracer struct {
 type processState struct {
 	counters         Counters
 	hijackedConns    hijackedConns
+	lateCalls        lateCalls
+	awaitWorkOnce    sync.Once // registers the shutdown hook with the first call of Go
 	dns              dnsReport
 	traces           recentTraces
 	addHTTPPartsOnce sync.Once
@@ -48,7 +50,7 @@ func New(client *sdk.Client) *Tracer {
 	recorder.Logger.Store(client.Logger())
 	p := client.Shared(processKey{}, func() any { return &processState{counters: Counters{outcomes: recorder, identity: client.Identity()}} }).(*processState)
 	return &Tracer{
-		client: client, counters: &p.counters, lostContexts: lostContextDetector(client, recorder), hijackedConns: &p.hijackedConns,
+		client: client, counters: &p.counters, lostContexts: lostContextDetector(client, recorder), process: p,
 		dns: &p.dns, traces: &p.traces, census: censusRecorder(client), addHTTPPartsOnce: &p.addHTTPPartsOnce,
 	}
 }
@@ -100,6 +102,7 @@ func (t *Tracer) Start(ctx context.Context, attributes sdk.Attributes) (context.
 	if trail := FromContext(ctx); trail != nil {
 		return ctx, trail
 	}
+	t.lostContexts.Plain.Cover(ctx)
 	return t.startRoot(ctx, attributes)
 }
 
@@ -118,6 +121,7 @@ func (t *Tracer) StartIn(ctx context.Context, lane string, attributes sdk.Attrib
 	if trail := FromContext(ctx); trail != nil {
 		return ctx, trail
 	}
+	t.lostContexts.Plain.Cover(ctx)
 	rules := t.client.Rules()
 	if attributes == nil && rules.Asks() {
 		attributes = attributesFromContext(ctx)
@@ -203,6 +207,7 @@ func (t *Tracer) ReceiveDirect(ctx context.Context, text string) (context.Contex
 
 func (t *Tracer) receive(ctx context.Context, text string, isDirect bool) (context.Context, *Trail) {
 	t.counters.outcomes.ReceivedRequests.Add(1)
+	t.lostContexts.Plain.CoverIfNeeded(ctx)
 	if accepted, trail := t.beginInboundRequest(ctx, incomingDecisions{text: text, carrier: carrierOwn, baggageText: FromBaggage(ctx), callerHasSDK: isDirect}); trail != nil {
 		return accepted, trail
 	}

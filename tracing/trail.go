@@ -14,9 +14,9 @@ import (
 )
 
 // Trail contains the decisions of one request in one process. All calls of the request share it.
-// The first decision for a channel is final, except for a stream ([Operation]). All methods may be called
-// concurrently. They may also be called on a nil Trail, which has no decisions and counts
-// nothing.
+// The first decision for a channel is final, except for a stream ([Operation]) and after the request
+// ([Detach]). All methods may be called concurrently. They may also be called on a nil Trail, which has no
+// decisions and counts nothing.
 type Trail struct {
 	lane                   string
 	counters               *Counters
@@ -49,7 +49,7 @@ type Trail struct {
 	running        outcome.Running
 	activity       *sdk.Activity // counters of the open trail; nil: the trail is not open
 	strayChannels  []string      // channels in which the request counts as stray
-	startedAt      time.Duration // since processStart; 0: the request is not timed
+	changedAt      time.Duration // since processStart: the start of a timed request or else 0, and then its end
 
 	initialState    trailState // the first state and space for its decisions, to avoid allocations
 	inlineDecisions [maxInlineDecisions]sdk.Decision
@@ -102,12 +102,6 @@ func FromContext(ctx context.Context) *Trail {
 func NewContext(ctx context.Context, t *Trail) context.Context {
 	return context.WithValue(ctx, contextKey{}, t)
 }
-
-// Detach returns a context for work that outlives the request. It is never cancelled and has no
-// deadline, but keeps the values of ctx, including the trail. So later calls go to the same
-// colours as the request. The work does not count as in flight after the request has ended. If a
-// restart must wait for the work, also call [Trail.Hold].
-func Detach(ctx context.Context) context.Context { return context.WithoutCancel(ctx) }
 
 // Decisions returns the current decisions, sorted by channel. The slice must not be changed.
 func (t *Trail) Decisions() []sdk.Decision {
@@ -235,9 +229,9 @@ func (t *Trail) Fail() {
 // all holds are released, the trail counts nothing. Further calls do nothing.
 func (t *Trail) Close() { t.closeWith(Result{}, false) }
 
-// Hold keeps an open trail in flight after Close until release is called. Use it for work that
-// outlives the request and that a restart must not interrupt. If the trail is not open, Hold does
-// nothing. Further calls of release do nothing.
+// Hold keeps an open trail in flight after Close until release is called, so a drain waits for it. It is for
+// adapters. A stop does not wait for it, and between releases there is no trail to hold; services use [Tracer.Go].
+// If the trail is not open, Hold does nothing. Further calls of release do nothing.
 func (t *Trail) Hold() (release func()) {
 	if t == nil {
 		return func() {}
@@ -254,6 +248,14 @@ func (t *Trail) Hold() (release func()) {
 		t.retainCount--
 		t.finishIfIdle()
 	})
+}
+
+// end marks the request as ended. The caller holds t.mu.
+func (t *Trail) end() {
+	if !t.hasEnded {
+		t.hasEnded, t.changedAt = true, time.Since(processStart)
+	}
+	t.finishIfIdle()
 }
 
 // finishIfIdle ends the counting when the trail is closed and nothing retains it.

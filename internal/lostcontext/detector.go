@@ -1,5 +1,6 @@
 // Package lostcontext finds the request of a context, and names calls that have none although their
-// process serves requests. Each such call gets a colour of its own.
+// process serves requests. Each such call gets a colour of its own. So does each call of a server
+// without the SDK, which the package names too.
 //
 // The detection works between releases, when requests have no trail. It then knows a request by the
 // values that its server has put into the context, so it allocates nothing for a correct call.
@@ -7,7 +8,6 @@ package lostcontext
 
 import (
 	"context"
-	"net/http"
 	"slices"
 	"strings"
 	"sync"
@@ -39,6 +39,7 @@ func Mark(ctx context.Context) context.Context { return context.WithValue(ctx, m
 type Detector struct {
 	Received *atomic.Int64       // number of requests that the process has received
 	OnFound  func(target string) // called once for each named target
+	Plain    PlainServers
 
 	servers     atomic.Pointer[[]Server]
 	hasSuspects atomic.Bool
@@ -91,17 +92,15 @@ func (d *Detector) Decisions(ctx context.Context) string {
 	return ""
 }
 
-func (d *Detector) hasRequest(ctx context.Context) bool {
-	if slices.ContainsFunc(d.currentServers(), func(s Server) bool { return s.HasRequest(ctx) }) {
-		return true
-	}
-	return Value(ctx, http.ServerContextKey) != nil || ctx.Value(markKey{}) != nil
+// hasKnownRequest reports whether ctx belongs to a request whose calls keep one colour.
+func (d *Detector) hasKnownRequest(ctx context.Context) bool {
+	return slices.ContainsFunc(d.currentServers(), func(s Server) bool { return s.HasRequest(ctx) }) || ctx.Value(markKey{}) != nil
 }
 
 // MarkIfNeeded returns the context for a request without a trail. It marks the context only after the
 // process has made a call that seemed to have no request.
 func (d *Detector) MarkIfNeeded(ctx context.Context) context.Context {
-	if !d.hasSuspects.Load() || d.hasRequest(ctx) {
+	if !d.hasSuspects.Load() || d.hasKnownRequest(ctx) || d.Plain.serverOf(ctx) != nil {
 		return ctx
 	}
 	return Mark(ctx)
@@ -109,7 +108,10 @@ func (d *Detector) MarkIfNeeded(ctx context.Context) context.Context {
 
 // Check examines a call whose context has no trail. target is the called method or service.
 func (d *Detector) Check(ctx context.Context, target string) {
-	if received := d.Received.Load(); received > 0 && !d.hasRequest(ctx) && d.countCall(target, received) {
+	if d.hasKnownRequest(ctx) || d.Plain.check(ctx) {
+		return
+	}
+	if received := d.Received.Load(); received > 0 && d.countCall(target, received) {
 		d.Add(target)
 	}
 }

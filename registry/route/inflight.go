@@ -53,7 +53,7 @@ type heldCall struct {
 
 // Decisions implements [sdk.Decided].
 func (h *heldCall) Decisions() []sdk.Decision {
-	if h.isOnlyCount {
+	if h.isOnlyCount || h.call.endStandaloneInFlightCount != nil { // it counts by these, also if its trail moves
 		return h.decisions
 	}
 	return h.call.trail.Decisions()

@@ -10,6 +10,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/control/internal/fleet"
 	"github.com/bluegreen-go/bluegreen/control/internal/message"
+	"github.com/bluegreen-go/bluegreen/internal/background"
 	"github.com/bluegreen-go/bluegreen/internal/healthcheck"
 	"github.com/bluegreen-go/bluegreen/internal/hop"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -176,8 +177,12 @@ func NewWorkBlockers(r *fleet.Roster, channel string, color sdk.Color, before ma
 	return blockers
 }
 
-// withLastArrival adds the last request that the process has got although its colour is out.
+// withLastArrival adds the last call that the process has made after its request, and the last request that it has got
+// although its colour is out.
 func withLastArrival(text message.Message, rep *sdk.Report, hosts func() fleet.Hosts) message.Message {
+	if late, _ := sdk.ReadSections[background.LateCall](rep, background.LateCallSection); len(late) > 0 && late[0].Target != "" {
+		text = msgLateCall.New(text, late[0].Target)
+	}
 	last, _ := sdk.ReadSections[healthcheck.Arrival](rep, healthcheck.ArrivalSection) // the blocker is valid without it
 	if len(last) == 0 || last[0].Request == "" {
 		return text

@@ -18,6 +18,7 @@ var (
 	msgSinceCertificate      = message.Declare("blocker.since-certificate", "%s since the drain certificate was issued")
 	msgLastArrival           = message.Declare("blocker.last-arrival", "%s; the last request was %q from %s (%q). If that is a health check, add it to %s and restart the process")
 	msgLastCall              = message.Declare("blocker.last-call", "%s; the last call was %q from %s, by a client without the SDK")
+	msgLateCall              = message.Declare("blocker.late-call", "%s; work whose request has ended calls %q. Start such work with app.Go if it ends, and otherwise with package worker")
 	msgCountersDecreased     = message.Declare("blocker.counters-decreased", "the request counter of the process has decreased")
 	msgWrongRegistry         = message.Declare("blocker.other-registry", "%d processes have registered, but the registry shows none: set --registry-namespace and --registry-group to the namespace and group in which the services register")
 	msgHostsStillEnabled     = message.Declare("blocker.still-enabled", "%d hosts are still enabled in the registry")

@@ -3,6 +3,7 @@
 //
 //   - process.go reads the evidence in a report, and controlled.go lists the work that follows the colours.
 //   - senders.go finds work that no reporting process has sent, and inside.go what runs without the SDK.
+//   - origins.go finds where requests begin, and the servers in which they begin without the SDK.
 //   - messages.go has all texts.
 package coverage
 
@@ -33,6 +34,8 @@ type Input struct {
 type Coverage struct {
 	Services []Service `json:"services"`
 	Gaps     []Gap     `json:"gaps,omitempty"`
+	// Origins says in which services requests begin, also outside the channel, and by which server, consumer or job.
+	Origins message.Message `json:"origins,omitzero"`
 }
 
 // Service is one service of the channel.
@@ -93,6 +96,7 @@ func Find(in Input) (c Coverage) {
 		})
 		c.Gaps = append(c.Gaps, a.gaps...)
 	}
+	c.Gaps, c.Origins = findPlainEntries(all, c.Gaps), describeOrigins(all)
 	lost := fleet.LostContexts(in.Reports)
 	for _, service := range slices.Sorted(maps.Keys(lost)) {
 		text := fleet.MsgLostContext.New(service, strings.Join(lost[service], ", "))

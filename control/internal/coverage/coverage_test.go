@@ -11,6 +11,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/control/internal/fleet"
 	"github.com/bluegreen-go/bluegreen/internal/census"
+	"github.com/bluegreen-go/bluegreen/internal/hop"
 	"github.com/bluegreen-go/bluegreen/internal/inventory"
 	"github.com/bluegreen-go/bluegreen/internal/lostcontext"
 	"github.com/bluegreen-go/bluegreen/internal/test/leakcheck"
@@ -78,6 +79,36 @@ func sender(host string) change {
 	return func(s *shop) { edit(s.stock, func(c *census.Census) { c.Work[0].Senders = []string{host} }) }
 }
 
+func admin(s *shop) *sdk.Report { return s.admin }
+
+func ownServer(of func(*shop) *sdk.Report, kind census.Kind, port int) change {
+	return func(s *shop) {
+		set(of(s), lostcontext.PlainServersSection, []lostcontext.PlainServer{{Kind: kind, Port: port}})
+	}
+}
+
+func TestOriginsAreWhereNoProcessSendsWithTheSDK(t *testing.T) {
+	const wired = "requests begin in admin (server: grpc), order (server: grpc)"
+	work := func(s *shop) {
+		set(s.stock, inventory.Section, json.RawMessage(`{"interfaces": {"shop.Stock": null}, "jobs": {"reprice": ""},
+			"groups": {"worker:mail": {}, "stock": {"topics": {"orders": {}, "binlog": {}}}}}`))
+	}
+	for want, changes := range map[string][]change{
+		wired: nil,
+		wired + ", stock (consumer: binlog, worker:mail, job: reprice)":                           {work},
+		wired + ", stock (server: http)":                                                          {fact(stock, census.Servers, "grpc", "http"), func(s *shop) { set(s.stock, hop.EntrySection, true) }},
+		"requests begin in admin (server: grpc), order (no server with the SDK, so at its calls)": {fact(order, census.Servers)},
+	} {
+		s := newShop()
+		for _, change := range changes {
+			change(s)
+		}
+		if got := Find(s.Input).Origins.String(); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
 func member(id string) change {
 	return func(s *shop) { s.PlainConsumers = map[string][]string{"books": {id}} }
 }
@@ -91,32 +122,35 @@ func TestGapsRestOnEvidence(t *testing.T) {
 		changes []change
 		want    string
 	}{
-		"wired":                    {nil, ""},
-		"plain client":             {[]change{plainClient}, "/shop.Stock/Take from 10.0.0.1 (host of order)"},
-		"one of two callers":       {[]change{sender("10.0.0.3")}, "from 10.0.0.3 (host of admin)"},
-		"reused address":           {[]change{sender("10.0.0.3"), func(s *shop) { s.admin.Identity.Start = s.Now }}, ""},
-		"translated address":       {[]change{sender("10.9.9.9")}, ""},
-		"Kubernetes Service":       {[]change{plainClient, fact(order, census.DNSCallees, "stock")}, ""},
-		"cut inventory":            {[]change{func(s *shop) { set(s.order, inventory.Section, inventory.Inventory{IsCut: true}) }}, ""},
-		"guarded caller":           {[]change{plainClient, sender("10.9.9.9"), func(s *shop) { s.admin.Identity.Version = sdk.Guarded }}, ""},
-		"declared caller":          {[]change{plainClient, fact(stock, census.Intended, "callers:shop.Stock")}, ""},
-		"another declared caller":  {[]change{plainClient, fact(stock, census.Intended, "callers:shop.Admin")}, "/shop.Stock/Take"},
-		"no routes":                {[]change{noRoutes}, "order serves HTTP and reports no routes"},
-		"no routes on purpose":     {[]change{noRoutes, fact(order, census.Intended, "routes")}, ""},
-		"plain producer":           {[]change{plainProducer}, "stock consumes topic orders"},
-		"restarted producer":       {[]change{plainProducer, func(s *shop) { s.order.Identity.Start = s.Now }}, ""},
-		"producer with an old SDK": {[]change{plainProducer, func(s *shop) { s.order.Caps = []string{"mq history"} }}, ""},
-		"consumer without brokers": {[]change{plainConsumer}, "stock seems to run a RocketMQ consumer"},
-		"consumer on the brokers":  {[]change{member("10.0.0.2@1#77")}, "stock consumes in group books"},
-		"named consumer":           {[]change{plainConsumer, member("10.0.0.2@books")}, "stock consumes in group books"},
-		"consumer of a neighbour":  {[]change{member("10.0.0.2@2#77")}, ""},
-		"consumer of another pod":  {[]change{plainConsumer, member("10.9.9.9@1#77")}, "stock seems to run a RocketMQ consumer"},
-		"timer next to a job":      {[]change{jobAndScheduler}, "stock seems to run a cron scheduler"},
-		"callee without a channel": {[]change{onlyOrder}, "order calls stock, whose"},
-		"neutral callee":           {[]change{onlyOrder, func(s *shop) { s.stock.Identity.Color = sdk.Neutral }}, ""},
-		"cut list":                 {[]change{fact(stock, census.Interceptors, strings.Fields("a b c d e f g")...)}, "a, b, c, d, e and 2 more"},
-		"cut lost contexts":        {[]change{lost}, "(stock, and more)"},
-		"declared lost contexts":   {[]change{lost, fact(order, census.Intended, "context")}, ""},
+		"wired":                        {nil, ""},
+		"plain client":                 {[]change{plainClient}, "/shop.Stock/Take from 10.0.0.1 (host of order)"},
+		"one of two callers":           {[]change{sender("10.0.0.3")}, "from 10.0.0.3 (host of admin)"},
+		"reused address":               {[]change{sender("10.0.0.3"), func(s *shop) { s.admin.Identity.Start = s.Now }}, ""},
+		"translated address":           {[]change{sender("10.9.9.9")}, ""},
+		"Kubernetes Service":           {[]change{plainClient, fact(order, census.DNSCallees, "stock")}, ""},
+		"cut inventory":                {[]change{func(s *shop) { set(s.order, inventory.Section, inventory.Inventory{IsCut: true}) }}, ""},
+		"guarded caller":               {[]change{plainClient, sender("10.9.9.9"), func(s *shop) { s.admin.Identity.Version = sdk.Guarded }}, ""},
+		"declared caller":              {[]change{plainClient, fact(stock, census.Intended, "callers:shop.Stock")}, ""},
+		"another declared caller":      {[]change{plainClient, fact(stock, census.Intended, "callers:shop.Admin")}, "/shop.Stock/Take"},
+		"no routes":                    {[]change{noRoutes}, "order serves HTTP and reports no routes"},
+		"no routes on purpose":         {[]change{noRoutes, fact(order, census.Intended, "routes")}, ""},
+		"plain producer":               {[]change{plainProducer}, "stock consumes topic orders"},
+		"restarted producer":           {[]change{plainProducer, func(s *shop) { s.order.Identity.Start = s.Now }}, ""},
+		"producer with an old SDK":     {[]change{plainProducer, func(s *shop) { s.order.Caps = []string{"mq history"} }}, ""},
+		"consumer without brokers":     {[]change{plainConsumer}, "stock seems to run a RocketMQ consumer"},
+		"consumer on the brokers":      {[]change{member("10.0.0.2@1#77")}, "stock consumes in group books"},
+		"named consumer":               {[]change{plainConsumer, member("10.0.0.2@books")}, "stock consumes in group books"},
+		"consumer of a neighbour":      {[]change{member("10.0.0.2@2#77")}, ""},
+		"consumer of another pod":      {[]change{plainConsumer, member("10.9.9.9@1#77")}, "stock seems to run a RocketMQ consumer"},
+		"timer next to a job":          {[]change{jobAndScheduler}, "stock seems to run a cron scheduler"},
+		"callee without a channel":     {[]change{onlyOrder}, "order calls stock, whose"},
+		"neutral callee":               {[]change{onlyOrder, func(s *shop) { s.stock.Identity.Color = sdk.Neutral }}, ""},
+		"cut list":                     {[]change{fact(stock, census.Interceptors, strings.Fields("a b c d e f g")...)}, "a, b, c, d, e and 2 more"},
+		"own HTTP server of a gateway": {[]change{ownServer(admin, census.HTTP, 8080)}, "admin runs an HTTP server on port 8080 without the SDK"},
+		"own gRPC server":              {[]change{fact(order, census.Servers), ownServer(order, census.GRPC, 0)}, "order runs a gRPC server without the SDK"},
+		"declared own server":          {[]change{ownServer(admin, census.HTTP, 8080), fact(admin, census.Intended, "server:http")}, ""},
+		"cut lost contexts":            {[]change{lost}, "(stock, and more)"},
+		"declared lost contexts":       {[]change{lost, fact(order, census.Intended, "context")}, ""},
 	} {
 		s := newShop()
 		for _, change := range c.changes {

@@ -18,6 +18,19 @@ var (
 	textAndMore         = message.Declare("coverage.and-more", "%s and %d more")
 )
 
+// Texts about the places where requests begin.
+var (
+	textOrigins        = message.Declare("coverage.origins", "requests begin in %s")
+	textOrigin         = message.Declare("coverage.origin", "%s (%s)")
+	textOriginServer   = message.Declare("coverage.origin.server", "server: %s")
+	textOriginConsumer = message.Declare("coverage.origin.consumer", "consumer: %s")
+	textOriginJob      = message.Declare("coverage.origin.job", "job: %s")
+	textOriginCalls    = message.Declare("coverage.origin.calls", "no server with the SDK, so at its calls")
+	textHTTPServer     = message.Declare("coverage.http-server", "an HTTP server")
+	textGRPCServer     = message.Declare("coverage.grpc-server", "a gRPC server")
+	textOnPort         = message.Declare("coverage.on-port", "%s on port %s")
+)
+
 // Texts about what the reports do not show.
 var (
 	textUnmeasured     = message.Declare("coverage.unmeasured", "not searched for other work (that needs bluegreen.Start of an SDK after 0.5.0, and 30 s)")
@@ -36,6 +49,7 @@ var (
 	gapConsumerGroup = message.Declare("coverage.gap.consumer-group", "%s consumes in group %s without the SDK: no release drains, ramps or judges that consumer, so a bug in it reaches both colours")
 	gapConsumer      = message.Declare("coverage.gap.consumer", "%s seems to run a RocketMQ consumer without the SDK: if so, no release drains, ramps or judges it, so a bug in it reaches both colours")
 	gapServer        = message.Declare("coverage.gap.server", "%s seems to run a server without the SDK (%s): if so, the process does not count its requests, so a drain may cut them off, and the verdict may miss their failures")
+	gapEntry         = message.Declare("coverage.gap.entry", "%s runs %s without the SDK: each call of its handlers is decided by itself, so one request can use both versions")
 	gapInterceptor   = message.Declare("coverage.gap.interceptor", "in %s, the gRPC interceptor %s runs before the SDK: the verdict misses the calls that it fails, unless their caller has the SDK")
 	gapLibrary       = message.Declare("coverage.gap.library", "%s links %s and reports no worker: if it consumes or schedules work that way, the new code does so from its start, without a drain or a verdict")
 	gapTimers        = message.Declare("coverage.gap.timers", "%s seems to run a cron scheduler without the SDK: if so, the new code runs its timers from its start, without a drain or a verdict")
@@ -50,6 +64,8 @@ var (
 	remedyProducers   = message.Declare("coverage.remedy.producers", "wrap the producer with rmq.Producer")
 	remedyConsumer    = message.Declare("coverage.remedy.consumer", "create the consumer with rmq.NewPushConsumer or package rmq5")
 	remedyServer      = message.Declare("coverage.remedy.server", "use bggrpc.ServerOptions for gRPC, and import package rpc for dubbo-go")
+	remedyHTTPEntry   = message.Declare("coverage.remedy.http-entry", "replace ListenAndServe, gin's Run or echo's Start with %s&http.Server{Addr: addr, Handler: router})")
+	remedyGRPCEntry   = message.Declare("coverage.remedy.grpc-entry", "create the server with grpc.NewServer(bggrpc.ServerOptions(app)...)")
 	remedyInterceptor = message.Declare("coverage.remedy.interceptor", "add it with grpc.ChainUnaryInterceptor or grpc.ChainStreamInterceptor after bggrpc.ServerOptions; with Kratos, use bggrpc.OuterServerOptions")
 	remedyLibrary     = message.Declare("coverage.remedy.library", "wrap that work with package worker, as docs/workers.md shows")
 	remedyTimers      = message.Declare("coverage.remedy.timers", "add the timers with cron.Add, as docs/jobs.md shows")

@@ -106,7 +106,8 @@ func (s *Stamper) Stamp(ctx context.Context, topic string, msg Message, attribut
 // decisions for channels that have become active since it began, or else a new request. The trail
 // is nil while no channel is active.
 func (s *Stamper) ensureRequest(ctx context.Context, attributes func() sdk.Attributes) (context.Context, *tracing.Trail) {
-	if trail := tracing.FromContext(ctx); trail != nil {
+	if tracing.FromContext(ctx) != nil {
+		ctx, trail := s.tracer.StartCall(ctx, "RocketMQ", nil) // a request that has ended may leave a drained colour
 		s.addMissingDecisions(trail)
 		return ctx, trail
 	}

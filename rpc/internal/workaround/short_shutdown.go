@@ -26,10 +26,11 @@ import (
 
 // Shutdown stops dubbo-go after the running calls have finished.
 type Shutdown struct {
-	Settings        *global.ShutdownConfig
-	RunningHandlers *atomic.Int64   // number of running handlers
-	CallbacksDone   <-chan struct{} // the result of [SkipLoaderCallback]
-	Log             *slog.Logger
+	Settings          *global.ShutdownConfig
+	RunningHandlers   *atomic.Int64   // number of running handlers
+	HasBackgroundWork func() bool     // reports whether work runs that may still call other services; may be nil
+	CallbacksDone     <-chan struct{} // the result of [SkipLoaderCallback]
+	Log               *slog.Logger
 }
 
 // NotifyCallers makes dubbo-go's protocols notify the connected callers that this process stops.
@@ -52,7 +53,7 @@ func (s *Shutdown) NotifyCallers(ctx context.Context) {
 //
 //	callers notice          new calls are served during this time
 //	calls become rare       no call for a while, or the limit of this step is reached
-//	new calls are refused   and running calls finish
+//	new calls are refused   and running calls finish, then the work that they have left behind
 //	dubbo-go shuts down     connections and background calls end
 //
 // The first two steps end early if the last two would otherwise have less than [ClosingReserve]. A health
@@ -63,6 +64,9 @@ func (s *Shutdown) Run(ctx context.Context) error {
 	s.serveLastCalls(ctx)
 	set.RejectRequest.Store(true)
 	err := s.awaitHandlers(ctx)
+	if s.HasBackgroundWork != nil {
+		s.await(ctx, timeLeftMinusReserve(ctx, dubboShutdownReserve), func() bool { return !s.HasBackgroundWork() })
+	}
 	set.ConsumerUpdateWaitTime, set.OfflineRequestWindowTimeout = "0s", "0s"
 	s.stopDubbo(ctx)
 	return err

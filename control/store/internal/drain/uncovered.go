@@ -11,11 +11,13 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/internal/fleet"
 	"github.com/bluegreen-go/bluegreen/control/internal/roster"
 	"github.com/bluegreen-go/bluegreen/control/store/internal/operation"
+	"github.com/bluegreen-go/bluegreen/internal/background"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 const (
 	listConsumersTimeout = 10 * time.Second // for the question to the brokers
+	maxListedPaths       = 4                // of the WebSockets of a service
 	maxListedConsumers   = 20               // in a certificate
 )
 
@@ -28,6 +30,7 @@ type uncoveredWork struct {
 // findUncoveredWork returns the work on the hosts of the colour that no process reports.
 func findUncoveredWork(ctx context.Context, op *operation.Operation, color sdk.Color) uncoveredWork {
 	var all []string
+	sockets := map[string]background.Sockets{}
 	hosts, own := map[string]bool{}, fleet.MatchColor(op.Doc.Channel, color)
 	for host := range op.RegisteredHosts.Of(color) {
 		hosts[host] = true
@@ -41,15 +44,39 @@ func findUncoveredWork(ctx context.Context, op *operation.Operation, color sdk.C
 				all = append(all, "requests, consumers and jobs inside the external instances of "+id.Service)
 			default:
 				hosts[id.Host], hosts[m.Report.Address] = true, true
+				sockets[id.Service] = addSockets(sockets[id.Service], &m.Report)
 				if libraries := difference.UnwatchedLibraries(&m.Report); len(libraries) > 0 {
 					all = append(all, fmt.Sprintf("any work that %s starts with %s, because it reports no worker", id.Service, strings.Join(libraries, ", ")))
 				}
 			}
 		}
 	})
+	all = append(all, describeSockets(sockets, op.Doc.IsWithdrawn(color))...)
 	slices.Sort(all)
 	consumers, groups := describeConsumersWithoutSDK(ctx, op, hosts)
 	return uncoveredWork{append(slices.Compact(all), consumers...), groups}
+}
+
+func addSockets(sum background.Sockets, report *sdk.Report) background.Sockets {
+	sections, _ := sdk.ReadSections[background.Sockets](report, background.SocketsSection) // an invalid section counts as missing
+	for _, s := range sections {
+		sum.Count, sum.Paths = sum.Count+s.Count, append(sum.Paths, s.Paths...)
+	}
+	return sum
+}
+
+// describeSockets names the WebSockets of each service whose handler has returned. No drain waits for them.
+func describeSockets(byService map[string]background.Sockets, isWithdrawn bool) (all []string) {
+	end := "they stay on this colour until their process restarts"
+	if isWithdrawn {
+		end = fmt.Sprintf("their process closes them %v after the drain has begun", background.Grace)
+	}
+	for service, s := range byService {
+		if paths := slices.Compact(slices.Sorted(slices.Values(s.Paths))); s.Count > 0 {
+			all = append(all, fmt.Sprintf("WebSockets of %s whose handler has returned (%d, at %q); %s", service, s.Count, paths[:min(len(paths), maxListedPaths)], end))
+		}
+	}
+	return all
 }
 
 // describeConsumersWithoutSDK describes the consumers without the SDK on the hosts, and says if some may be

@@ -18,6 +18,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/run"
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/control/view"
+	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 )
 
@@ -65,7 +66,11 @@ recorded requests.`,
 			}
 			return client.WithStore(cmd.Context(), func(s *store.Store, conn *connect.Connection) error {
 				client.WarnIfNoProcess(cmd.Context(), s)
-				found, err := lintNacos(cmd.Context(), s.With(brokers.ConsumersWithoutSDKOptions()...), conn.Backend)
+				reports, _ := conn.Backend.Agents(cmd.Context()) // Lint reports the error
+				if origins := s.Coverage(cmd.Context(), &sdk.Channel{}, reports).Origins; !origins.IsZero() && !g.Out.IsStructured() {
+					g.Out.Logf("%s\n", view.OneLine(origins.String()))
+				}
+				found, err := lintNacos(cmd.Context(), s.With(brokers.ConsumersWithoutSDKOptions()...), reports)
 				if err != nil {
 					return err
 				}
@@ -81,7 +86,7 @@ recorded requests.`,
 }
 
 // lintNacos checks all documents and processes.
-func lintNacos(ctx context.Context, s *store.Store, backend store.Backend) ([]store.Finding, error) {
+func lintNacos(ctx context.Context, s *store.Store, reports []sdk.Report) ([]store.Finding, error) {
 	found, err := s.Lint(ctx)
 	if err != nil {
 		return nil, err
@@ -90,7 +95,6 @@ func lintNacos(ctx context.Context, s *store.Store, backend store.Backend) ([]st
 	if err != nil {
 		return nil, err
 	}
-	reports, _ := backend.Agents(ctx) // Lint has reported the error
 	messages, err := lintMessages(ctx, s)
 	if err != nil {
 		return nil, err

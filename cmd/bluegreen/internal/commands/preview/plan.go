@@ -182,6 +182,9 @@ func printForecast(out *printer.Printer, result previewResult, isVerbose bool) {
 	if result.Apply != nil && result.Apply.IsUnchanged {
 		return
 	}
+	if origins := f.Coverage.Origins; !origins.IsZero() {
+		out.Printf("%s\n", view.OneLine(origins.String()))
+	}
 	printRisks(out, result)
 	printDuration(out, f)
 	out.Printf("\n")
