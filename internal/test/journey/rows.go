@@ -27,6 +27,7 @@ func Rows() []Row {
 		differenceRows(),
 		adoptionRows(),
 		wiringRows(),
+		backgroundRows(),
 		trainRows(),
 		[]Row{bystanderRow(), rehearsalRow()},
 	)

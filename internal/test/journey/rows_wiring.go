@@ -43,6 +43,12 @@ func wiringRows() (rows []Row) {
 			j.expectGap(strings.ReplaceAll(c.want, "TOPIC", j.id))
 		}})
 	}
+	entry := chainOf(script.HTTP, script.HTTP)
+	entry[0].Oversight = receiver
+	rows = append(rows, Row{Name: "wiring/own server", Chain: entry, IsShort: true, Steps: func(j *Journey) {
+		j.expectGap("web runs an HTTP server on port ")
+		j.expectOutput("plan", "requests begin in gateway (server: http)")
+	}})
 	wired := append(slices.Clone(mixedChain), service{Name: "settle", Adapter: script.Job})
 	return append(rows, Row{Name: "wiring/complete", Chain: wired, IsShort: true, Steps: func(j *Journey) {
 		j.expectGap("")

@@ -113,7 +113,7 @@ type workload interface {
 }
 
 // workloads has the values of [Story.Work].
-var workloads = map[string]func(*world) workload{"messages": newBroker, "jobs": newJobLedger, "workers": newTaskQueue, "config": newConfiguration}
+var workloads = map[string]func(*world) workload{"messages": newBroker, "jobs": newJobLedger, "workers": newTaskQueue, "config": newConfiguration, "receipts": newReceipts}
 
 // The times around a release.
 const (

@@ -73,7 +73,9 @@ type Service struct {
 	Change    Change
 	Oversight Oversight
 	Mistake   Mistake
-	Intends   string // the value of BLUE_GREEN_INTENDED
+	// ExportsLater means that the service continues [ExportWork] after its answer.
+	ExportsLater bool
+	Intends      string // the value of BLUE_GREEN_INTENDED
 	// GetsEvery, if it is above 0, means that only requests whose number is a multiple of it reach the service.
 	GetsEvery int64
 	// BeginsInEtcd means that the journey begins at [OnlyEtcd], without a channel.
@@ -111,6 +113,13 @@ const (
 const (
 	JavaInterface = "bluegreen.journey.Orders"
 	JavaMethod    = "Order"
+)
+
+// A service with ExportsLater answers the request with the number ExportWork at once. When HoldFile is gone, it calls
+// the next service, and records the start of ExportedWork.
+const (
+	ExportWork   = -1
+	ExportedWork = -2
 )
 
 // The entry holds the request with the number HeldWork while HoldFile exists. The request has its

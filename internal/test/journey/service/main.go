@@ -115,6 +115,10 @@ func (p *process) work(ctx context.Context, work int64) (string, error) {
 	if p.RecordsRequests {
 		p.record(script.StartedOn(os.Getenv("LISTEN")), work)
 	}
+	if work == script.ExportWork && p.ExportsLater {
+		p.app.Go(ctx, "export", p.export)
+		return p.Name, nil
+	}
 	fault := p.fault()
 	if bluegreen.Outcome(ctx, "approved", fault != script.Declines); isRare(work) && p.Adapter == script.HTTP && p.Oversight != script.HiddenRoutes {
 		bluegreen.Route(ctx, "/checkout")

@@ -1,0 +1,25 @@
+package stories
+
+import (
+	"testing"
+
+	"github.com/bluegreen-go/bluegreen/control/run"
+)
+
+func TestWorkOutlivesItsRequestButNoRestartCutsIt(t *testing.T) {
+	for name, c := range map[string]struct {
+		story string
+		want  run.Status
+	}{
+		"a release":  {"", run.Completed},
+		"restarts":   {"protocol=grpc stop:stock-green/1s@start stop:stock-blue/1s@share-blue+5s", run.Completed},
+		"a rollback": {"processes=1 rollback@deploy-green+1s", run.GivenUp},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := tell(t, parse(t, "rate=20 work=receipts "+c.story), 1)
+			if got := r.Record.State.Status; got != c.want || r.Work["receipt"] < 50 || r.Work["cut receipt"] > 0 {
+				t.Errorf("got %s with the work %v; want %s, at least 50 receipts, and none cut", got, r.Work, c.want)
+			}
+		})
+	}
+}
