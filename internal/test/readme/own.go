@@ -1,6 +1,11 @@
 package readme
 
-import "github.com/bluegreen-go/bluegreen"
+import (
+	"context"
+	"net/http"
+
+	"github.com/bluegreen-go/bluegreen"
+)
 
 // Stream sends events until the colour of the process is drained.
 func Stream(app *bluegreen.App, events <-chan string, send func(string) error) error {
@@ -16,5 +21,15 @@ func Stream(app *bluegreen.App, events <-chan string, send func(string) error) e
 			}
 		}
 	}
+	// end snippet
+}
+
+// Export answers at once, and continues in the background.
+func Export(app *bluegreen.App, w http.ResponseWriter, r *http.Request, id string, export func(context.Context, string)) {
+	// snippet: work after the answer
+	app.Go(r.Context(), "export", func(ctx context.Context) {
+		export(ctx, id)
+	})
+	w.WriteHeader(http.StatusAccepted)
 	// end snippet
 }
