@@ -96,5 +96,9 @@ func (p *process) sendRequest(transport http.RoundTripper, r *request) bool {
 	c := &call{request: r, service: p.host.service}
 	c.hasLostNacos.Store(p.world.judge.isCutOff(p)) // an entry that passes the request on runs no code for it
 	c.receiver.Store(p)
-	return p.send(context.Background(), c, httpCaller(transport, p.host.address()), requestTimeout)
+	ctx, cancel := p.world.clientContext()
+	defer cancel()
+	isSuccess := p.send(ctx, c, httpCaller(transport, p.host.address()), requestTimeout)
+	r.hasClientLeft = !isSuccess && ctx.Err() != nil
+	return isSuccess
 }

@@ -72,6 +72,7 @@ func (s *Story) calleesOf(service string) []string {
 type request struct {
 	isExport          bool // it takes the slow route of order
 	isHarmed          atomic.Bool
+	hasClientLeft     bool // set before the judge gets the response
 	hasExternalCaller atomic.Bool
 	hasLostNacos      atomic.Bool             // it has passed a process that was cut off
 	hasLackedOwnColor atomic.Bool             // an external caller has had no instance of its colour for it
@@ -178,7 +179,10 @@ func (p *process) handleCall(ctx context.Context, id string) int {
 	if p.host.color != sdk.Neutral && !p.hasServed.Swap(true) {
 		p.world.reach("serve-" + p.code())
 	}
-	if status := p.work("call", c.request); status != http.StatusOK {
+	if status := p.work("call", c.request); status == statusClientLeft {
+		<-ctx.Done()
+		return status
+	} else if status != http.StatusOK {
 		return status
 	}
 	for _, f := range p.onCall {
@@ -188,7 +192,7 @@ func (p *process) handleCall(ctx context.Context, id string) int {
 	var hasFailed atomic.Bool
 	for i, service := range slices.Backward(slices.DeleteFunc(slices.Clone(p.callees()), p.skipsCall)) {
 		send := func() {
-			if !p.send(ctx, &call{request: c.request, service: service}, p.callers[service], callTimeout) {
+			if !p.callService(ctx, c.request, service) {
 				hasFailed.Store(true)
 			}
 		}
@@ -198,8 +202,11 @@ func (p *process) handleCall(ctx context.Context, id string) int {
 			calls.Go(send)
 		}
 	}
-	if calls.Wait(); hasFailed.Load() {
-		return http.StatusBadGateway
+	switch calls.Wait(); {
+	case !hasFailed.Load():
+		return http.StatusOK
+	case ctx.Err() != nil && p.world.hasLeavingClients():
+		return statusClientLeft
 	}
-	return http.StatusOK
+	return http.StatusBadGateway
 }

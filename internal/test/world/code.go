@@ -110,6 +110,8 @@ func (p *process) effectOf(c Call) Effect {
 		return Effect{Status: http.StatusInternalServerError, IsHarmful: true}
 	case kind == "chokes" && c.Random*float64(c.Load*w.Processes) > chokingLoad*w.Rate:
 		return Effect{Status: http.StatusInternalServerError, IsHarmful: true}
+	case kind == "sticks" && c.Kind == "call" && c.Random < stickingPart:
+		return Effect{Status: statusClientLeft, IsHarmful: true}
 	case kind == "rejects":
 		return Effect{Status: http.StatusUnauthorized, IsHarmful: true}
 	case kind == "slow":

@@ -61,6 +61,7 @@ type judge struct {
 	lastHarm          time.Time
 	attempt           attempt
 	moves             moveLog
+	ledger            ledger
 }
 
 func (j *judge) init(w *world) {
@@ -104,6 +105,7 @@ func (j *judge) checkSetup(err error) {
 func (j *judge) finish() (r Result) {
 	w := j.world
 	j.checkNoGaps()
+	j.checkLedger()
 	if w.record.Load().State.Over() && !w.operator.hasLostPlan.Load() {
 		j.checkEnd()
 	}

@@ -97,7 +97,7 @@ func (s *Story) hasOnlyBadCode() bool {
 	}
 	bad := parseBadCode(s.Events[0].Target)
 	isOnOneColor := strings.Count(bad.hosts, "-") > 1
-	return !isOnOneColor && bad.kind != "rejects" && bad.kind != "nostart" && !slices.Contains(faintKinds, bad.kind)
+	return !isOnOneColor && bad.kind != "rejects" && bad.kind != "nostart" && !slices.Contains(slices.Concat(faintKinds, leavingKinds), bad.kind)
 }
 
 // hasOnlyFailingCode reports whether the only event is new code that fails all of its requests, in any phase and on any colour.

@@ -119,15 +119,20 @@ func (j *judge) checkNothingIsHealthy(b *view.Board) {
 	}
 }
 
-// nextAction returns the command that the displays advise for the stored release.
-func (w *world) nextAction() run.Input {
+// readStoredRelease returns the release as the displays get it, with its plan.
+func (w *world) readStoredRelease() (*run.Record, error) {
 	documents := store.NewMemory()
 	withLock(&w.nacos.mu, func() {
 		for _, id := range []string{run.Prefix + channelName, run.RunnersPrefix + channelName} {
 			documents.Put(id, w.nacos.stored[key{sdk.Group, id}])
 		}
 	})
-	rec, err := run.NewRunner(store.New(documents)).Get(w.ctx, channelName)
+	return run.NewRunner(store.New(documents)).Get(w.ctx, channelName)
+}
+
+// nextAction returns the command that the displays advise for the stored release.
+func (w *world) nextAction() run.Input {
+	rec, err := w.readStoredRelease()
 	if err != nil {
 		return ""
 	}

@@ -121,6 +121,12 @@ func (j *judge) lacksInstance(c *call) bool {
 func (j *judge) onResponse(r *request, isSuccess bool) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
+	if r.hasClientLeft {
+		j.ledger.left = append(j.ledger.left, j.world.elapsed())
+		isSuccess = !r.isHarmed.Load() // an impatient client is no fault of the system
+	} else if !isSuccess {
+		j.ledger.failed++
+	}
 	if j.counts.Requests++; !isSuccess {
 		j.counts.Failed++
 	} else {

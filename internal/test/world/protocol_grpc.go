@@ -24,6 +24,7 @@ const handlerMessage = "from the handler"
 var grpcCodes = map[int]codes.Code{
 	http.StatusOK: codes.OK, http.StatusBadRequest: codes.InvalidArgument, http.StatusUnauthorized: codes.Unauthenticated,
 	http.StatusNotFound: codes.NotFound, http.StatusInternalServerError: codes.Internal, http.StatusServiceUnavailable: codes.Unavailable,
+	statusClientLeft: codes.Canceled,
 }
 
 func grpcInterface(service string) string {

@@ -40,6 +40,15 @@ type Story struct {
 	// Gate adds a job behind a job.Gate, and says where its gate is: before-lock, behind-lock or no-lock; "": none.
 	Gate string
 
+	// Patience is the time after which clients give up; 0: they wait for each answer.
+	Patience time.Duration
+	// Impatient is the percent of the clients that leave at once.
+	Impatient float64
+	// Hedge is the time after which a caller sends a second call; 0: never.
+	Hedge time.Duration
+	// EarlierSDK says which processes send the reports of the previous SDK: old, for the old code, or all; "": none.
+	EarlierSDK string
+
 	// The text of a story lacks the following fields.
 
 	Plan   string                              // lines of the plan that replace its ramp
@@ -105,6 +114,8 @@ func (s *Story) settings() []setting {
 		newSetting("entry", &s.Entry, word), newSetting("protocol", &s.Protocol, word),
 		newSetting("ramp", &s.Ramp, word), newSetting("deploy", &s.Deploy, word), newSetting("differs", &s.Differs, word),
 		newSetting("gate", &s.Gate, word), newSetting("train", &s.Train, strconv.Atoi),
+		newSetting("patience", &s.Patience, time.ParseDuration), newSetting("impatient", &s.Impatient, number),
+		newSetting("hedge", &s.Hedge, time.ParseDuration), newSetting("earlier-sdk", &s.EarlierSDK, word),
 		newSetting("no-witness", &s.ForbidsWitness, strconv.ParseBool),
 		{"work", strings.Join(s.Work, ","), func(text string) error { s.Work = strings.Split(text, ","); return nil }},
 	}
@@ -152,6 +163,7 @@ func (s Story) validate() error {
 	problems = append(problems, checkOneOf("entry", s.Entry, []string{entryOutside, entryInside}))
 	problems = append(problems, checkOneOf("protocol", s.Protocol, []string{protocolHTTP, protocolGRPC}))
 	problems = append(problems, checkOneOf("gate", s.Gate, []string{"", gateBeforeLock, gateBehindLock, gateWithoutLock}))
+	problems = append(problems, checkOneOf("earlier SDK", s.EarlierSDK, []string{"", earlierInOldCode, earlierInAll}))
 	if min(s.Services, s.Processes, s.Gateways) < 1 || s.Services > len(allServices) {
 		problems = append(problems, errors.New("story: want 1 to 3 services, and at least one process and one gateway"))
 	}
@@ -180,7 +192,7 @@ func (s Story) validate() error {
 			problems = append(problems, checkOneOf("colour of the zone", zoneColor(e.Target).String(), []string{"blue", "green"}))
 		}
 		if e.Kind == "bad" {
-			problems = append(problems, checkOneOf("bad code", parseBadCode(e.Target).kind, slices.Concat(badKinds, loadKinds, undoneKinds, faintKinds)))
+			problems = append(problems, checkOneOf("bad code", parseBadCode(e.Target).kind, slices.Concat(badKinds, loadKinds, undoneKinds, faintKinds, leavingKinds)))
 		}
 	}
 	return errors.Join(problems...)
