@@ -65,7 +65,7 @@ func valueLayers(ctx context.Context) (layers []reflect.Value) {
 		if reflect.TypeOf(ctx) == valueContextType {
 			layers = append(layers, layer)
 		}
-		ctx, _ = parent.Interface().(context.Context)
+		ctx, _ = reflect.TypeAssert[context.Context](parent)
 	}
 	return layers
 }

@@ -77,7 +77,7 @@ func disturb() (stop func()) {
 	var loops sync.WaitGroup
 	for range 2 {
 		loops.Go(func() {
-			for !isStopped.Load() { //nolint:revive // the loop only uses a CPU
+			for !isStopped.Load() { // the loop only uses a CPU
 			}
 		})
 	}
