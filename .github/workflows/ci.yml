@@ -12,12 +12,12 @@ jobs:
     strategy:
       fail-fast: false
       matrix: # together: .ci/run all
-        parts: [lint lint_tests, test quick_release shop, stories world, race, rpc processes, journeys, releases, servers, kubernetes kubernetes_java frameworks, benchmarks prometheus]
+        parts: [lint lint_tests, test quick_release shop, stories world, race, rpc processes, journeys, comparison, releases, servers, kubernetes kubernetes_java frameworks, benchmarks prometheus]
     # .ci/run installs packages of Debian, and the tests of the controller create namespaces.
     container: {image: "golang:1.26-bookworm", options: --privileged --init}
     steps:
       - uses: actions/checkout@v5.0.0
-        with: {persist-credentials: false}
+        with: {fetch-depth: 0, persist-credentials: false} # the comparison builds the last release
       - uses: mamba-org/setup-micromamba@v2.0.5
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: .ci/run ${{ matrix.parts }}
