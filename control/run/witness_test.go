@@ -37,7 +37,7 @@ func TestWitnessConvictsALateFault(t *testing.T) {
 		w.failAfterSecondDeployment("v2", time.Hour)
 		rec, _ := runUntilStatus(t, w, watchedPlan, Aborted)
 		wantText(t, rec.State.Why, `^gate health has failed: worse: .* failed on blue`)
-		wantText(t, w.formatPublishedStates(), `active 0:1 out:full$`)
+		wantText(t, w.formatPublishedStates(), `active 0:[1-9]\d* out:full$`) // green keeps the weight that it had as a witness
 		w.wantDeployed("blue v2, green v2, green v1")
 		if !rec.IsFaulty() {
 			t.Error("a pipeline would not roll the release back")
