@@ -46,8 +46,7 @@ func (t *Tracer) trackHijackedConn(conn *hijackedConn) {
 	k.once.Do(func() {
 		t.client.OnShutdown(sdk.StopConnections, "hijacked HTTP connections", t.awaitHijackedConnsClosed)
 		if t.client.Identity().Color != sdk.Neutral {
-			t.client.AddPart(background.SocketsSection, sdk.SectionFunc(t.socketsSection))
-			t.client.Subscribe(func(*sdk.Rules) { t.scheduleClosing() })
+			t.client.AddPart(background.SocketsSection, socketsPart{t})
 		}
 	})
 	k.mu.Lock()

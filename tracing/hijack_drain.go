@@ -25,11 +25,20 @@ func (t *Tracer) ownChannel() (*sdk.Channel, sdk.Color) {
 	return t.client.Rules().ActiveChannel(id.Service), id.Color
 }
 
-// socketsSection names the connections that the drain of this process does not wait for.
-func (t *Tracer) socketsSection() any {
+// socketsPart follows the rules for the connections of a process with a colour.
+type socketsPart struct{ tracer *Tracer }
+
+// Behind implements [sdk.Part]. The client calls it after each change of a channel, and the connections block nothing.
+func (p socketsPart) Behind(*sdk.Channel) []string {
+	p.tracer.scheduleClosing()
+	return nil
+}
+
+// Section implements [sdk.SectionPart]. It names the connections that the drain of this process does not wait for.
+func (p socketsPart) Section() any {
 	var s background.Sockets
-	if ch, color := t.ownChannel(); ch != nil && ch.Closing(color) {
-		for _, c := range t.process.hijackedConns.withoutHandler() {
+	if ch, color := p.tracer.ownChannel(); ch != nil && ch.Closing(color) {
+		for _, c := range p.tracer.process.hijackedConns.withoutHandler() {
 			if s.Count++; len(s.Paths) < maxSocketPaths && !slices.Contains(s.Paths, c.path) {
 				s.Paths = append(s.Paths, c.path)
 			}
@@ -71,6 +80,10 @@ func (k *hijackedConns) stopTimer() {
 // closeConnsWithoutHandler keeps withdrawn code from answering. It repeats itself until the timer is stopped.
 func (t *Tracer) closeConnsWithoutHandler() {
 	k := &t.process.hijackedConns
+	if ch, color := t.ownChannel(); !ch.IsWithdrawn(color) { // its channel may be gone
+		t.scheduleClosing()
+		return
+	}
 	if conns := k.withoutHandler(); len(conns) > 0 {
 		t.client.Logger().Warn("bluegreen: the colour of this process is withdrawn; closing the WebSockets whose handler has returned", "connections", len(conns))
 		var closing sync.WaitGroup
