@@ -67,6 +67,7 @@ func Draw(seed uint64) Story {
 	s.drawGuarded(rand.New(rand.NewPCG(seed, 9)))
 	s.drawCause(rand.New(rand.NewPCG(seed, 10)))
 	s.drawUndoneWork(rand.New(rand.NewPCG(seed, 21)))
+	s.drawZone(rand.New(rand.NewPCG(seed, 23)))
 	s.drawOrdeal(seed, rand.New(rand.NewPCG(seed, 20)))
 	return s
 }

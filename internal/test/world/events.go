@@ -49,7 +49,7 @@ func eventKinds() map[string]eventKind {
 		// Story.drawLostColor draws this.
 		"cut-color": {happen: (*world).cutColor},
 
-		// Only named stories have this.
+		// Story.drawZone draws this.
 		"zone": {happen: (*world).failZone},
 
 		// Story.drawRefusals draws these.

@@ -1,6 +1,7 @@
 package world
 
 import (
+	"math/rand/v2"
 	"slices"
 	"strings"
 	"sync"
@@ -35,6 +36,20 @@ func (w *world) failZone(e Event) {
 	}
 	faults.Go(func() { w.judge.watchZone(e) })
 	faults.Wait()
+}
+
+// drawZone replaces a few stories with one in which a zone fails in some phase.
+func (s *Story) drawZone(r *rand.Rand) {
+	if r.IntN(50) > 0 {
+		return
+	}
+	protocol := s.Protocol
+	*s = defaultStory()
+	s.Processes, s.Rate, s.Protocol = 1, 6, protocol
+	s.Events = []Event{{
+		Kind: "zone", Target: oneOf(r, "blue", "green", "stock-blue", "stock-green"), For: 2 * time.Minute,
+		At: oneOf(r, phaseMoments...), Delay: time.Duration(r.IntN(15000)) * ms,
+	}}
 }
 
 // zoneColor returns the colour in the target of a zone fault, or Neutral.
