@@ -4,6 +4,8 @@ import (
 	"context"
 	"sync"
 
+	"go.opentelemetry.io/otel/trace"
+
 	"github.com/bluegreen-go/bluegreen/internal/lostcontext"
 	"github.com/bluegreen-go/bluegreen/internal/outcome"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -43,6 +45,7 @@ func lostContextDetector(client *sdk.Client, recorder *outcome.Recorder) *lostco
 			addPart.Do(func() { client.AddPart(lostcontext.Section, sdk.SectionFunc(func() any { return d.Targets() })) })
 			client.Recheck()
 		}
+		d.Plain.HasTrace = func(ctx context.Context) bool { return trace.SpanContextFromContext(ctx).IsValid() }
 		var addServersPart sync.Once
 		d.Plain.OnFound = func() {
 			client.Logger().Warn("bluegreen: this process serves requests past the SDK, so one request can use both colours; "+

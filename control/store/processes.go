@@ -101,7 +101,7 @@ func (s *Store) FindOldDubbo(ctx context.Context, ch *sdk.Channel, reports []sdk
 
 // Coverage says which work of a channel's services a release controls, and which work it does not.
 //
-// Fields: Services, Gaps.
+// Fields: Services, Gaps, Origins.
 //
 // Methods: Lines.
 //

@@ -9,8 +9,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"go.opentelemetry.io/otel/trace"
-
 	"github.com/bluegreen-go/bluegreen/internal/census"
 )
 
@@ -33,7 +31,8 @@ const (
 // PlainServers finds the servers whose requests reach the SDK only with their calls. A server that makes none, such as
 // one for metrics, is never named. Its methods may be called concurrently.
 type PlainServers struct {
-	OnFound func() // called once for each named server
+	OnFound  func()                     // called once for each named server
+	HasTrace func(context.Context) bool // reports whether a context belongs to a trace
 
 	isGRPC      atomic.Pointer[func(context.Context) bool]
 	covered     atomic.Pointer[[]any] // servers of which a request has entered the SDK
@@ -101,7 +100,7 @@ func (p *PlainServers) Named() []PlainServer {
 // trace share their colour, so they name no server.
 func (p *PlainServers) check(ctx context.Context) (hasRequest bool) {
 	server := p.serverOf(ctx)
-	if server != nil && !p.isCovered(server) && !trace.SpanContextFromContext(ctx).IsValid() && p.countCall(ctx, server) {
+	if server != nil && !p.isCovered(server) && !p.HasTrace(ctx) && p.countCall(ctx, server) {
 		p.OnFound()
 	}
 	return server != nil
