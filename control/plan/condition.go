@@ -76,7 +76,7 @@ func validateOneOf[T settings](v *validationErrors, field string, all []oneOfFie
 		}
 	}
 	last := len(names) - 1
-	v.require(set == 1, field, "want one of %s and %s", strings.Join(names[:last], ", "), names[last])
+	v.require(set == 1, field, textWantOneOf, strings.Join(names[:last], ", "), names[last])
 	for _, c := range all {
 		if c.isSet {
 			c.value.validate(v, field+"."+c.name)
@@ -108,7 +108,7 @@ func (Command) checkSchedule(g *Gate, s *Step, isFirst bool) gateSchedule {
 type URL string
 
 func (u URL) validate(v *validationErrors, field string) {
-	v.require(isHTTPURL(string(u)), field, "%q is not an HTTP URL", u)
+	v.require(isHTTPURL(string(u)), field, textNotHTTPURL, u)
 }
 
 func (u URL) sideEffects(field string) []Effect { return []Effect{{Field: field, URL: string(u)}} }
@@ -121,18 +121,18 @@ func (g *Gate) validate(v *validationErrors, field string) {
 	validateOneOf(v, field, g.conditionFields())
 	g.validateHeaders(v, field)
 	for j, phase := range g.In {
-		v.require(slices.Contains(phasesWithGates, phase), fmt.Sprintf("%s.in[%d]", field, j), "%q (want one of %v)", phase, phasesWithGates)
+		v.require(slices.Contains(phasesWithGates, phase), fmt.Sprintf("%s.in[%d]", field, j), textUnknownPhase, phase, phasesWithGates)
 	}
 	if c, ok := g.Condition().(interface {
 		validateGate(v *validationErrors, field string, g *Gate)
 	}); ok {
 		c.validateGate(v, field, g)
 	}
-	v.require(g.Every >= 0, field+".every", "%s is negative", g.Every)
-	v.require(g.Timeout >= 0, field+".timeout", "%s is negative", g.Timeout)
-	v.require(g.Patience >= 0, field+".patience", "%s is negative", g.Patience)
-	v.require(g.Bear >= 0, field+".bear", "%d is negative", g.Bear)
+	v.require(g.Every >= 0, field+".every", textNegativeDuration, g.Every)
+	v.require(g.Timeout >= 0, field+".timeout", textNegativeDuration, g.Timeout)
+	v.require(g.Patience >= 0, field+".patience", textNegativeDuration, g.Patience)
+	v.require(g.Bear >= 0, field+".bear", textNegativeCount, g.Bear)
 	policies := []string{"", Fail, Pass}
-	v.require(slices.Contains(policies, g.NoData), field+".noData", "%q (want fail or pass)", g.NoData)
-	v.require(slices.Contains(policies, g.NoAnswer), field+".noAnswer", "%q (want fail or pass)", g.NoAnswer)
+	v.require(slices.Contains(policies, g.NoData), field+".noData", textUnknownPolicy, g.NoData)
+	v.require(slices.Contains(policies, g.NoAnswer), field+".noAnswer", textUnknownPolicy, g.NoAnswer)
 }

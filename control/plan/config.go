@@ -62,20 +62,20 @@ func (p *Plan) IsConfigOnly() bool {
 func (p *Plan) validateDeployment(v *validationErrors) {
 	if d := p.Deploy; p.IsConfigOnly() {
 		describesCode := len(d.Services)+len(p.Add)+len(p.Remove) > 0 || d.Version != "" || d.Batches != nil
-		v.require(d.Versions == nil, "deploy.versions", "needs one of command, url and manual")
-		v.require(!describesCode, "deploy", "add, remove, services, version and batches need one of command, url and manual")
+		v.require(d.Versions == nil, "deploy.versions", textNeedsMethod)
+		v.require(!describesCode, "deploy", textFieldsNeedMethod)
 	} else {
 		d.validate(v)
 	}
-	v.require(len(p.Config) == 0 || p.Deploy.Controller == nil, "config", "cannot be used with deploy.controller")
-	v.require(len(p.Config) <= maxConfigDocuments, "config", "lists %d documents, at most %d are allowed", len(p.Config), maxConfigDocuments)
+	v.require(len(p.Config) == 0 || p.Deploy.Controller == nil, "config", textNotWithController)
+	v.require(len(p.Config) <= maxConfigDocuments, "config", textTooManyDocuments, len(p.Config), maxConfigDocuments)
 	for i, c := range p.Config {
 		field := fmt.Sprintf("config[%d].", i)
 		for _, f := range [][2]string{{"dataId", c.DataID}, {"group", cmp.Or(c.Group, appconfig.DefaultGroup)}, {"namespace", cmp.Or(c.Namespace, appconfig.DefaultNamespace)}} {
-			v.require(configNamePattern.MatchString(f[1]), field+f[0], "bad name %q (want 1 to 160 letters, digits and the characters . _ : -)", f[1])
+			v.require(configNamePattern.MatchString(f[1]), field+f[0], textBadDocumentName, f[1])
 		}
-		v.require(!appconfig.IsEncrypted(c.DataID), field+"dataId", "%s is encrypted; a release cannot copy encrypted documents", c.DataID)
-		v.require(c.File != "", field+"file", "is missing")
-		v.require(slices.Contains(configTypes, c.resolvedType()), field+"type", "unknown type %q of %s; set one of %s", c.Type, c.DataID, strings.Join(configTypes, ", "))
+		v.require(!appconfig.IsEncrypted(c.DataID), field+"dataId", textEncrypted, c.DataID)
+		v.require(c.File != "", field+"file", textMissing)
+		v.require(slices.Contains(configTypes, c.resolvedType()), field+"type", textUnknownType, c.Type, c.DataID, strings.Join(configTypes, ", "))
 	}
 }

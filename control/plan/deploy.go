@@ -59,9 +59,9 @@ type Controller struct {
 }
 
 func (c *Controller) validate(v *validationErrors, field string) {
-	v.require(c.Name != "", field+".name", "is missing")
-	v.require(len(c.From) > 0, field+".from", "must list the version of at least one service")
-	v.require(len(c.To) > 0, field+".to", "must list the version of at least one service")
+	v.require(c.Name != "", field+".name", textMissing)
+	v.require(len(c.From) > 0, field+".from", textNoVersions)
+	v.require(len(c.To) > 0, field+".to", textNoVersions)
 }
 
 func (*Controller) sideEffects(string) []Effect { return nil }
@@ -82,10 +82,10 @@ func (d Deploy) Method() Method { return oneOfValue(d.methodFields()) }
 func (d Deploy) validate(v *validationErrors) {
 	validateOneOf(v, "deploy", d.methodFields())
 	if b := d.Batches; b != nil {
-		v.require(!d.Manual, "deploy.batches", "batches need deploy.command or deploy.url, and cannot be used with deploy.manual")
-		v.require(d.Controller == nil, "deploy.batches", "batches need deploy.command or deploy.url, and cannot be used with deploy.controller")
+		v.require(!d.Manual, "deploy.batches", textBatchesByHand)
+		v.require(d.Controller == nil, "deploy.batches", textBatchesByController)
 		if err := b.Sizes.Validate(); err != nil {
-			v.require(false, "deploy.batches", "%v", err)
+			v.require(false, "deploy.batches", textCause, err)
 		}
 	}
 }

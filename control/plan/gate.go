@@ -177,10 +177,10 @@ func (p *Plan) validateGates(v *validationErrors) {
 	names := map[string]bool{}
 	for i := range p.Gates {
 		g, field := &p.Gates[i], fmt.Sprintf("gates[%d]", i)
-		v.require(gateNamePattern.MatchString(g.Name), field+".name", "bad name %q (want %s)", g.Name, gateNamePattern)
-		v.require(!names[g.Name], field+".name", "duplicate gate name %q", g.Name)
-		v.require(g.Name != HeadroomName || g.Headroom != nil, field+".name", "%q is reserved for the headroom gate; choose another name", g.Name)
-		v.require(g.Name != SplitName || g.Split != nil, field+".name", "%q is reserved for the split gate; choose another name", g.Name)
+		v.require(gateNamePattern.MatchString(g.Name), field+".name", textBadName, g.Name, gateNamePattern)
+		v.require(!names[g.Name], field+".name", textDuplicateGate, g.Name)
+		v.require(g.Name != HeadroomName || g.Headroom != nil, field+".name", textReservedForHeadroom, g.Name)
+		v.require(g.Name != SplitName || g.Split != nil, field+".name", textReservedForSplit, g.Name)
 		names[g.Name] = true
 		g.validate(v, field)
 	}

@@ -12,9 +12,9 @@ type ErrorLogs struct {
 }
 
 func (e *ErrorLogs) validate(v *validationErrors, field string) {
-	v.require(e.Max != nil || e.PerRequest != nil, field, "set max, perRequest or both")
-	v.require(e.Max == nil || *e.Max >= 0, field+".max", "is negative")
-	v.require(e.PerRequest == nil || *e.PerRequest >= 0, field+".perRequest", "is negative")
+	v.require(e.Max != nil || e.PerRequest != nil, field, textNeedsLogLimit)
+	v.require(e.Max == nil || *e.Max >= 0, field+".max", textNegative)
+	v.require(e.PerRequest == nil || *e.PerRequest >= 0, field+".perRequest", textNegative)
 }
 
 func (*ErrorLogs) sideEffects(string) []Effect { return nil }

@@ -18,9 +18,9 @@ func (g *Gate) validateHeaders(v *validationErrors, field string) {
 	for _, name := range slices.Sorted(maps.Keys(g.HeadersFromEnv)) {
 		where := field + ".headersFromEnv." + name
 		sendsRequests := slices.ContainsFunc(g.sideEffects(field), func(e Effect) bool { return e.URL != "" })
-		v.require(sendsRequests, where, "this gate sends no HTTP requests: remove the field")
-		v.require(headerNamePattern.MatchString(name), where, "%q is not a header that can be set", name)
+		v.require(sendsRequests, where, textNoRequests)
+		v.require(headerNamePattern.MatchString(name), where, textBadHeader, name)
 		// The error omits the value, which may be the secret itself.
-		v.require(variableNamePattern.MatchString(g.HeadersFromEnv[name]), where, "want the name of an environment variable, such as PROMETHEUS_AUTH")
+		v.require(variableNamePattern.MatchString(g.HeadersFromEnv[name]), where, textWantHeaderVariable)
 	}
 }

@@ -22,7 +22,7 @@ type Headroom struct {
 }
 
 func (h *Headroom) validate(v *validationErrors, field string) {
-	v.require(h.Limit == 0 || h.Limit >= 1, field+".limit", "%g is below 1", h.Limit)
+	v.require(h.Limit == 0 || h.Limit >= 1, field+".limit", textBelowOne, h.Limit)
 	validatePositive(v, field+".capacity", h.Capacity, "a number")
 	validatePositive(v, field+".inFlight", h.InFlight, "a number")
 	validatePositive(v, field+".p99", h.P99, "a time")
@@ -31,7 +31,7 @@ func (h *Headroom) validate(v *validationErrors, field string) {
 // validatePositive checks a map from service or service/colour to a value above 0.
 func validatePositive[V float64 | time.Duration](v *validationErrors, field string, values map[string]V, kind string) {
 	for who, n := range values {
-		v.require(n > 0 && replicaKeyPattern.MatchString(who), field+"."+who, "want service or service/colour, and %s above 0", kind)
+		v.require(n > 0 && replicaKeyPattern.MatchString(who), field+"."+who, textBadCapacity, kind)
 	}
 }
 

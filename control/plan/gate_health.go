@@ -74,12 +74,12 @@ func (h *Health) ToleranceOf(service string) Tolerance {
 }
 
 func (h *Health) validate(v *validationErrors, field string) {
-	v.require(h.FalseAborts <= 20*unitsPerPercent, field+".falseAborts", "%s%% is above 20%%", h.FalseAborts)
+	v.require(h.FalseAborts <= 20*unitsPerPercent, field+".falseAborts", textAboveTwenty, h.FalseAborts)
 	for _, name := range h.Expect {
-		v.require(len(strings.Fields(name)) > 1, field+".expect", "%q is incomplete; write the service and the difference, such as \"order calls payment\"", name)
+		v.require(len(strings.Fields(name)) > 1, field+".expect", textIncompleteDifference, name)
 	}
 	for _, name := range h.Require {
-		v.require(len(strings.Fields(name)) > 1, field+".require", "%q is incomplete; write the service and the operation, such as \"order settle\"", name)
+		v.require(len(strings.Fields(name)) > 1, field+".require", textIncompleteOperation, name)
 	}
 	h.Tolerance.validate(v, field+".tolerance")
 	for _, service := range slices.Sorted(maps.Keys(h.Services)) {
@@ -89,10 +89,8 @@ func (h *Health) validate(v *validationErrors, field string) {
 
 // validateGate refuses the fields of a gate that would have no effect.
 func (*Health) validateGate(v *validationErrors, field string, g *Gate) {
-	v.require(!slices.ContainsFunc(g.In, func(p Phase) bool { return !slices.Contains(newCodePhases(), p) }), field+".in",
-		"the colours run different code only in the phases %v", newCodePhases())
-	v.require(!g.Before && g.NoData == "" && g.NoAnswer == "", field,
-		"remove the fields before, noData and noAnswer: the health gate is checked continuously and passes when there is no data")
+	v.require(!slices.ContainsFunc(g.In, func(p Phase) bool { return !slices.Contains(newCodePhases(), p) }), field+".in", textSameCodeInPhase, newCodePhases())
+	v.require(!g.Before && g.NoData == "" && g.NoAnswer == "", field, textNotForHealthGate)
 }
 
 // maxToleranceRatio limits the ratios of a [Tolerance].
@@ -100,10 +98,10 @@ const maxToleranceRatio = 1000
 
 func (t Tolerance) validate(v *validationErrors, field string) {
 	isRatio := func(r float64) bool { return r == 0 || r >= 1 && r <= maxToleranceRatio }
-	v.require(isRatio(t.FailureRatio), field+".failureRatio", "%g is out of range (want 1 to %d)", t.FailureRatio, maxToleranceRatio)
-	v.require(isRatio(t.LatencyRatio), field+".latencyRatio", "%g is out of range (want 1 to %d)", t.LatencyRatio, maxToleranceRatio)
-	v.require(t.LatencyMargin == nil || *t.LatencyMargin >= 0, field+".latencyMargin", "is negative")
-	v.require(t.Crashes == nil || *t.Crashes >= 0, field+".crashes", "is negative")
+	v.require(isRatio(t.FailureRatio), field+".failureRatio", textBadRatio, t.FailureRatio, maxToleranceRatio)
+	v.require(isRatio(t.LatencyRatio), field+".latencyRatio", textBadRatio, t.LatencyRatio, maxToleranceRatio)
+	v.require(t.LatencyMargin == nil || *t.LatencyMargin >= 0, field+".latencyMargin", textNegative)
+	v.require(t.Crashes == nil || *t.Crashes >= 0, field+".crashes", textNegative)
 }
 
 func (*Health) sideEffects(string) []Effect { return nil }

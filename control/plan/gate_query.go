@@ -35,20 +35,20 @@ type Comparison struct {
 }
 
 func (q *Query) validate(v *validationErrors, field string) {
-	v.require(isHTTPURL(q.Address), field+".address", "%q is not an HTTP URL", q.Address)
-	v.require(q.Query != "", field+".query", "is missing")
-	v.require(q.Min != nil || q.Max != nil || q.Compare != nil, field, "set min, max or compare")
+	v.require(isHTTPURL(q.Address), field+".address", textNotHTTPURL, q.Address)
+	v.require(q.Query != "", field+".query", textMissing)
+	v.require(q.Min != nil || q.Max != nil || q.Compare != nil, field, textNeedsBound)
 	if q.Worst != nil {
 		above := q.Max != nil && *q.Worst > *q.Max && q.Min == nil
 		below := q.Min != nil && *q.Worst < *q.Min && q.Max == nil
-		v.require(above || below, field+".worst", "the field worst must be above max or below min; set exactly one of max and min")
+		v.require(above || below, field+".worst", textBadWorst)
 	}
-	v.require(q.MinSamples >= 0, field+".minSamples", "%g is negative", q.MinSamples)
-	v.require((q.Samples != "") == (q.MinSamples > 0), field+".minSamples", "samples and minSamples must be set together")
+	v.require(q.MinSamples >= 0, field+".minSamples", textNegativeNumber, q.MinSamples)
+	v.require((q.Samples != "") == (q.MinSamples > 0), field+".minSamples", textSamplesApart)
 	if c := q.Compare; c != nil {
-		v.require(c.Ratio != nil || c.Difference != nil, field+".compare", "set ratio, difference or both")
-		v.require(c.Ratio == nil || *c.Ratio > 0, field+".compare.ratio", "is not positive")
-		v.require(c.Difference == nil || *c.Difference >= 0, field+".compare.difference", "is negative")
+		v.require(c.Ratio != nil || c.Difference != nil, field+".compare", textNeedsComparison)
+		v.require(c.Ratio == nil || *c.Ratio > 0, field+".compare.ratio", textNotPositive)
+		v.require(c.Difference == nil || *c.Difference >= 0, field+".compare.difference", textNegative)
 	}
 }
 

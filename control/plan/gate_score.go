@@ -36,15 +36,15 @@ func (m *Member) conditionFields() []oneOfField[Condition] {
 }
 
 func (s *Score) validate(v *validationErrors, field string) {
-	v.require(s.Floor > 0 && s.Floor <= 1, field+".floor", "%g is out of range (want above 0 and at most 1)", s.Floor)
-	v.require(len(s.Of) > 0, field+".of", "is empty")
+	v.require(s.Floor > 0 && s.Floor <= 1, field+".floor", textBadScoreFloor, s.Floor)
+	v.require(len(s.Of) > 0, field+".of", textEmpty)
 	names := map[string]bool{}
 	for i := range s.Of {
 		m, at := &s.Of[i], fmt.Sprintf("%s.of[%d]", field, i)
-		v.require(gateNamePattern.MatchString(m.Name) && !names[m.Name], at+".name", "%q is invalid or duplicate (want a unique name)", m.Name)
+		v.require(gateNamePattern.MatchString(m.Name) && !names[m.Name], at+".name", textBadMetricName, m.Name)
 		names[m.Name] = true
-		v.require(m.Weight >= 0, at+".weight", "%g is negative", m.Weight)
-		v.require(m.Floor >= 0 && m.Floor <= 1, at+".floor", "%g is out of range (want 0 to 1)", m.Floor)
+		v.require(m.Weight >= 0, at+".weight", textNegativeNumber, m.Weight)
+		v.require(m.Floor >= 0 && m.Floor <= 1, at+".floor", textBadMetricFloor, m.Floor)
 		validateOneOf(v, at, m.conditionFields())
 	}
 }

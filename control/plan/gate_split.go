@@ -25,8 +25,8 @@ type Split struct {
 }
 
 func (s *Split) validate(v *validationErrors, field string) {
-	v.require(s.Tolerance >= 0 && s.Tolerance < 100*unitsPerPercent, field+".tolerance", "%s is out of range (want at least 0 and below 100)", s.Tolerance)
-	v.require(s.MinSamples >= 0, field+".minSamples", "%d is negative", s.MinSamples)
+	v.require(s.Tolerance >= 0 && s.Tolerance < 100*unitsPerPercent, field+".tolerance", textBadTolerance, s.Tolerance)
+	v.require(s.MinSamples >= 0, field+".minSamples", textNegativeCount, s.MinSamples)
 }
 
 func (*Split) sideEffects(string) []Effect { return nil }

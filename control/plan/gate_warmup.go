@@ -26,9 +26,9 @@ func (w *WarmUp) Target(host, service, color string) string {
 func (w *WarmUp) PerProcess() bool { return strings.Contains(w.URL, "{{host}}") }
 
 func (w *WarmUp) validate(v *validationErrors, field string) {
-	v.require(w.Uptime > 0 || w.URL != "" || w.Command != "", field, "set at least one of uptime, url and command")
-	v.require(w.Uptime >= 0, field+".uptime", "%s is negative", w.Uptime)
-	v.require(w.URL == "" || isHTTPURL(w.Target("h", "s", "c")), field+".url", "%q is not an HTTP URL", w.URL)
+	v.require(w.Uptime > 0 || w.URL != "" || w.Command != "", field, textNeedsWarmupCheck)
+	v.require(w.Uptime >= 0, field+".uptime", textNegativeDuration, w.Uptime)
+	v.require(w.URL == "" || isHTTPURL(w.Target("h", "s", "c")), field+".url", textNotHTTPURL, w.URL)
 }
 
 func (w *WarmUp) sideEffects(field string) (all []Effect) {

@@ -34,7 +34,7 @@ func (p *Plan) addFullLoadHold() {
 }
 
 func (p *Plan) validateHoldTimes(v *validationErrors) {
-	v.require(p.Verify.FinalHold == 0 || slices.ContainsFunc(newCodePhases(), p.phaseHasHealthGate), "verify.finalHold", "needs the health gate; enable the gate, or remove the field")
+	v.require(p.Verify.FinalHold == 0 || slices.ContainsFunc(newCodePhases(), p.phaseHasHealthGate), "verify.finalHold", textNeedsHealthGate)
 	for _, h := range []struct {
 		field         string
 		phase         Phase
@@ -46,16 +46,16 @@ func (p *Plan) validateHoldTimes(v *validationErrors) {
 		least, longest := resolveAutoHold(h.hold, h.maxHold)
 		switch {
 		case longest < 0:
-			v.require(false, h.field+".maxHold", "%s is negative", longest)
+			v.require(false, h.field+".maxHold", textNegativeDuration, longest)
 		case least < 0:
-			v.require(false, h.field+".hold", "%s is negative", least)
+			v.require(false, h.field+".hold", textNegativeDuration, least)
 		case longest == 0:
 		case !slices.Contains(newCodePhases(), h.phase):
-			v.require(false, h.field+".hold", "\"hold: auto\" and maxHold apply only to ramp and verify, because both colours run the same code in this phase; set a duration, such as 30s")
+			v.require(false, h.field+".hold", textAutoHoldInPhase)
 		case !p.phaseHasHealthGate(h.phase):
-			v.require(false, h.field+".hold", "\"hold: auto\" and maxHold need the health gate in phase %s; enable the gate, or set a duration, such as 2m", h.phase)
+			v.require(false, h.field+".hold", textAutoHoldNeedsGate, h.phase)
 		default:
-			v.require(longest >= least, h.field+".maxHold", "%s is shorter than the hold time of %s", longest, least)
+			v.require(longest >= least, h.field+".maxHold", textMaxHoldTooShort, longest, least)
 		}
 	}
 }

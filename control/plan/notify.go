@@ -89,26 +89,25 @@ func isReceiverURL(text string) bool {
 
 func (n *Notify) validate(v *validationErrors, field string) {
 	if n.URLFromEnv == "" {
-		v.require(isReceiverURL(n.URL), field+".url", "%q is not an HTTP URL; urlFromEnv reads the URL from an environment variable", n.URL)
+		v.require(isReceiverURL(n.URL), field+".url", textBadReceiverURL, n.URL)
 	} else {
-		v.require(n.URL == "", field+".url", "url and urlFromEnv are both set: remove one of them")
+		v.require(n.URL == "", field+".url", textTwoURLs)
 		// The error omits the value, which may be the secret URL.
-		v.require(variableNamePattern.MatchString(n.URLFromEnv), field+".urlFromEnv", "want the name of an environment variable, such as CHAT_URL")
+		v.require(variableNamePattern.MatchString(n.URLFromEnv), field+".urlFromEnv", textWantURLVariable)
 	}
-	v.require(n.Format == "" || slices.Contains(Formats, n.Format), field+".format", "%v", value.Unknown(string(n.Format), "is not a format", toStrings(Formats)...))
-	v.require(slices.Contains([]string{"", "en", "zh"}, n.Language), field+".language", "%q is not a language of messages (want en or zh)", n.Language)
-	v.require(n.SecretFromEnv == "" || n.Format != WeCom && n.Format != Slack, field+".secretFromEnv", "format %s does not support signatures: remove the field", n.Format)
-	v.require(n.Panel == "" || isReceiverURL(n.Panel) && len(n.Panel) <= maxPanelURLLength && !strings.ContainsAny(n.Panel, " <>?#@"), field+".panel",
-		"invalid panel URL %q: want a URL such as https://release.example, of at most %d bytes", n.Panel, maxPanelURLLength)
+	v.require(n.Format == "" || slices.Contains(Formats, n.Format), field+".format", textCause, value.Unknown(string(n.Format), "is not a format", toStrings(Formats)...))
+	v.require(slices.Contains([]string{"", "en", "zh"}, n.Language), field+".language", textUnknownLanguage, n.Language)
+	v.require(n.SecretFromEnv == "" || n.Format != WeCom && n.Format != Slack, field+".secretFromEnv", textNoSignatures, n.Format)
+	v.require(n.Panel == "" || isReceiverURL(n.Panel) && len(n.Panel) <= maxPanelURLLength && !strings.ContainsAny(n.Panel, " <>?#@"), field+".panel", textBadPanelURL, n.Panel, maxPanelURLLength)
 	for i, e := range n.Events {
-		v.require(slices.Contains(Events, e), fmt.Sprintf("%s.events[%d]", field, i), "%q is not an event (want %s)", e, strings.Join(toStrings(Events), ", "))
+		v.require(slices.Contains(Events, e), fmt.Sprintf("%s.events[%d]", field, i), textUnknownEvent, e, strings.Join(toStrings(Events), ", "))
 	}
 	for name, variable := range n.HeadersFromEnv {
 		where := field + ".headersFromEnv." + name
-		v.require(headerNamePattern.MatchString(name) && !strings.HasPrefix(http.CanonicalHeaderKey(name), "Bluegreen-"), where, "%q is not a header that can be set", name)
-		v.require(variableNamePattern.MatchString(variable), where, "%q is not the name of an environment variable", variable)
+		v.require(headerNamePattern.MatchString(name) && !strings.HasPrefix(http.CanonicalHeaderKey(name), "Bluegreen-"), where, textBadHeader, name)
+		v.require(variableNamePattern.MatchString(variable), where, textBadVariable, variable)
 	}
-	v.require(n.SecretFromEnv == "" || variableNamePattern.MatchString(n.SecretFromEnv), field+".secretFromEnv", "%q is not the name of an environment variable", n.SecretFromEnv)
+	v.require(n.SecretFromEnv == "" || variableNamePattern.MatchString(n.SecretFromEnv), field+".secretFromEnv", textBadVariable, n.SecretFromEnv)
 }
 
 func toStrings[T ~string](all []T) (names []string) {

@@ -20,13 +20,13 @@ func (p *Plan) validateServices(v *validationErrors) {
 	}{{"add", p.Add}, {"remove", p.Remove}} {
 		for i, service := range list.services {
 			field := fmt.Sprintf("%s[%d]", list.field, i)
-			v.require(serviceNamePattern.MatchString(service), field, "bad service name %q (want %s)", service, serviceNamePattern)
-			v.require(listedIn[service] == "", field, "%s is already listed in %s", service, listedIn[service])
+			v.require(serviceNamePattern.MatchString(service), field, textBadServiceName, service, serviceNamePattern)
+			v.require(listedIn[service] == "", field, textListedTwice, service, listedIn[service])
 			listedIn[service] = list.field
 		}
 	}
 	for i, service := range p.Deploy.Services {
-		v.require(!slices.Contains(p.Remove, service), fmt.Sprintf("deploy.services[%d]", i), "%s cannot get new code: the plan removes it", service)
+		v.require(!slices.Contains(p.Remove, service), fmt.Sprintf("deploy.services[%d]", i), textRemovedService, service)
 	}
 	if p.Deploy.Versions != nil {
 		p.validateVersions(v)
@@ -38,21 +38,21 @@ const maxVersionSize = 256
 
 func (p *Plan) validateVersions(v *validationErrors) {
 	d := p.Deploy
-	v.require(len(d.Services) == 0, "deploy.services", "cannot be used with deploy.versions, which lists the services")
-	v.require(d.Version == "", "deploy.version", "cannot be used with deploy.versions, which has the version of each service")
-	v.require(d.Controller == nil, "deploy.versions", "cannot be used with deploy.controller")
+	v.require(len(d.Services) == 0, "deploy.services", textServicesWithVersions)
+	v.require(d.Version == "", "deploy.version", textVersionWithVersions)
+	v.require(d.Controller == nil, "deploy.versions", textNotWithController)
 	for _, service := range slices.Sorted(maps.Keys(d.Versions)) {
 		field, version := "deploy.versions."+service, d.Versions[service]
 		isVisible := version == strings.TrimSpace(version) && !strings.ContainsFunc(version, func(r rune) bool { return !unicode.IsPrint(r) })
-		v.require(serviceNamePattern.MatchString(service), field, "bad service name %q (want %s)", service, serviceNamePattern)
-		v.require(version != "", field, "has no version; to leave the service unchanged, remove this entry")
-		v.require(isVisible, field, "version %.40q has a line break, an invisible character, or a space at an end", version)
-		v.require(len(version) <= maxVersionSize, field, "the version has %d bytes, at most %d are allowed", len(version), maxVersionSize)
-		v.require(!slices.Contains(p.Remove, service), field, "%s cannot get new code: the plan removes it", service)
+		v.require(serviceNamePattern.MatchString(service), field, textBadServiceName, service, serviceNamePattern)
+		v.require(version != "", field, textEmptyVersion)
+		v.require(isVisible, field, textInvisibleInVersion, version)
+		v.require(len(version) <= maxVersionSize, field, textVersionTooLong, len(version), maxVersionSize)
+		v.require(!slices.Contains(p.Remove, service), field, textRemovedService, service)
 	}
 	for i, service := range p.Add {
 		_, isListed := d.Versions[service]
-		v.require(isListed, fmt.Sprintf("add[%d]", i), "%s needs a version in deploy.versions", service)
+		v.require(isListed, fmt.Sprintf("add[%d]", i), textAddedNeedsVersion, service)
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -51,7 +52,7 @@ type Nacos struct {
 }
 
 // ErrStage is wrapped by the error for a stage that the plan does not have.
-var ErrStage = errors.New("no such stage")
+var ErrStage = message.Declare("plan.no-such-stage", "no such stage").NewError()
 
 // At returns the plan of the stage with the name. The name "" returns a plan that has no stages.
 // The error wraps [ErrStage] and lists the existing stages.
@@ -61,7 +62,7 @@ func (p *Plan) At(name string) (*Plan, error) {
 	case len(p.Stages) == 0 && name == "":
 		return p, nil
 	case i < 0:
-		return nil, fmt.Errorf("plan: stage %q: %w (want one of %q)", name, ErrStage, p.StageNames())
+		return nil, textUnknownStage.NewError(name, ErrStage, p.StageNames())
 	}
 	q := p.mergeStage(&p.Stages[i])
 	q.applyDefaults()
@@ -131,18 +132,18 @@ func (s *Stage) overridesField(field string) bool {
 // that the stage does not set belongs to the plan, and is reported once.
 func (p *Plan) validateStages() error {
 	var v validationErrors
-	names, places := map[string]bool{}, map[string]string{}
+	names, places := map[string]bool{}, map[message.Message]string{}
 	for i := range p.Stages {
 		s, field := &p.Stages[i], fmt.Sprintf("stages[%d]", i)
-		v.require(gateNamePattern.MatchString(s.Name), field+".name", "bad name %q (want %s)", s.Name, gateNamePattern)
-		v.require(!names[s.Name], field+".name", "duplicate stage name %q", s.Name)
+		v.require(gateNamePattern.MatchString(s.Name), field+".name", textBadName, s.Name, gateNamePattern)
+		v.require(!names[s.Name], field+".name", textDuplicateStage, s.Name)
 		names[s.Name] = true
 		for variable, from := range s.Nacos.FromEnv {
-			v.require(strings.HasPrefix(variable, "BLUE_GREEN_NACOS_") && from != "", field+".nacos.fromEnv."+variable, "the key must begin with BLUE_GREEN_NACOS_, and the value must be the name of an environment variable")
+			v.require(strings.HasPrefix(variable, "BLUE_GREEN_NACOS_") && from != "", field+".nacos.fromEnv."+variable, textBadNacosVariable)
 		}
 		q := p.mergeStage(s)
-		place := fmt.Sprintf("channel %s, Nacos %q, namespace %q", q.Channel, s.Nacos.Address, s.Nacos.Namespace)
-		v.require(places[place] == "", field, "has the same target as stage %s (%s): give each stage its own channel, Nacos or namespace", places[place], place)
+		place := textTarget.New(q.Channel, s.Nacos.Address, s.Nacos.Namespace)
+		v.require(places[place] == "", field, textSameTarget, places[place], place)
 		places[place] = s.Name
 		for _, err := range unwrapJoined(q.Validate()) {
 			if fe, ok := errors.AsType[*sdk.FieldError](err); ok {

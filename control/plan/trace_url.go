@@ -26,10 +26,10 @@ func (p *Plan) validateTraceURL(v *validationErrors) {
 	link := p.TraceLink(strings.Repeat("0", 32))
 	needsEncoding := func(r rune) bool { return r <= ' ' || r > '~' || strings.ContainsRune("\"<>[]\\`|@", r) }
 	if secret.Hide(link) != link {
-		v.require(false, field, "remove the credentials from the URL: chats and reports show it")
+		v.require(false, field, textCredentialsInURL)
 		return
 	}
-	v.require(isReceiverURL(link) && link != p.TraceURL, field, "want an HTTP URL with %s, such as https://jaeger.example/trace/%[1]s", traceIDPlaceholder)
-	v.require(!strings.ContainsFunc(link, needsEncoding), field, "percent-encode the spaces, quotes, brackets and other special characters of the URL")
-	v.require(len(link) <= maxTraceURLBytes, field, "a link has %d bytes; the limit is %d", len(link), maxTraceURLBytes)
+	v.require(isReceiverURL(link) && link != p.TraceURL, field, textBadTraceURL, traceIDPlaceholder, traceIDPlaceholder)
+	v.require(!strings.ContainsFunc(link, needsEncoding), field, textUnencodedURL)
+	v.require(len(link) <= maxTraceURLBytes, field, textLinkTooLong, len(link), maxTraceURLBytes)
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -18,9 +19,9 @@ var (
 
 type validationErrors []error
 
-func (p *validationErrors) require(ok bool, field, format string, args ...any) {
+func (p *validationErrors) require(ok bool, field string, text message.Format, args ...any) {
 	if !ok {
-		*p = append(*p, &sdk.FieldError{Field: field, Err: fmt.Errorf("%w: "+format, append([]any{sdk.ErrInvalidDocument}, args...)...)})
+		*p = append(*p, &sdk.FieldError{Field: field, Err: textInvalid.NewError(sdk.ErrInvalidDocument, text.NewError(args...))})
 	}
 }
 
@@ -31,12 +32,12 @@ func (p *Plan) Validate() error {
 		return p.validateStages()
 	}
 	var v validationErrors
-	v.require(p.APIVersion == sdk.APIVersion, "apiVersion", "%q (want %q)", p.APIVersion, sdk.APIVersion)
-	v.require(p.Channel != "", "channel", "is missing")
-	v.require(releaseNamePattern.MatchString(p.Release), "release", "bad name %q (want %s)", p.Release, releaseNamePattern)
-	v.require(p.First == sdk.Blue || p.First == sdk.Green, "first", "want blue or green")
+	v.require(p.APIVersion == sdk.APIVersion, "apiVersion", textWrongAPIVersion, p.APIVersion, sdk.APIVersion)
+	v.require(p.Channel != "", "channel", textMissing)
+	v.require(releaseNamePattern.MatchString(p.Release), "release", textBadName, p.Release, releaseNamePattern)
+	v.require(p.First == sdk.Blue || p.First == sdk.Green, "first", textWantColor)
 	for name, n := range p.Replicas {
-		v.require(n >= 0 && replicaKeyPattern.MatchString(name), "replicas."+name, "want service or service/colour, and a number that is not negative")
+		v.require(n >= 0 && replicaKeyPattern.MatchString(name), "replicas."+name, textBadReplicas)
 	}
 	p.Drain.validate(&v, "drain", true, 100*unitsPerPercent)
 	p.Ramp.validate(&v, "ramp", false, 100*unitsPerPercent)
@@ -55,7 +56,7 @@ func (p *Plan) Validate() error {
 		{"waits.clientTimeout", p.Waits.ClientTimeout}, {"waits.quiet", p.Waits.Quiet}, {"waits.linger", p.Waits.Linger},
 		{"waits.abortLimit", p.Waits.AbortLimit}, {"waits.answer", p.Waits.Answer}, {"jitter", p.Jitter}, {"verify.finalHold", p.Verify.FinalHold},
 	} {
-		v.require(d.value >= 0, d.field, "%s is negative", d.value)
+		v.require(d.value >= 0, d.field, textNegativeDuration, d.value)
 	}
 	p.validateCaps(&v)
 	p.validateGates(&v)
@@ -75,35 +76,34 @@ func (r *Ramp) validate(v *validationErrors, field string, falling bool, end Per
 		where := fmt.Sprintf("%s.steps[%d]", field, i)
 		switch {
 		case falling:
-			v.require(s > 0 && s < last, where, "%s%% follows %s%%, but the shares must decrease and stay above 0", s, last)
+			v.require(s > 0 && s < last, where, textMustDecrease, s, last)
 		default:
-			v.require(s > last && s < end, where, "%s%% follows %s%%, but the shares must increase and stay below %s%%", s, last, end)
+			v.require(s > last && s < end, where, textMustIncrease, s, last, end)
 		}
 		last = s
 	}
 }
 
 func (p *Plan) validateStartRate(v *validationErrors) {
-	const sameCode = "applies only to ramp, because both colours run the same code in this phase"
-	v.require(p.Drain.StartRate == 0, "drain.startRate", sameCode)
-	v.require(p.Balance.StartRate == 0, "balance.startRate", sameCode)
+	v.require(p.Drain.StartRate == 0, "drain.startRate", textOnlyForRamp)
+	v.require(p.Balance.StartRate == 0, "balance.startRate", textOnlyForRamp)
 	if rate := p.Ramp.StartRate; rate != 0 {
-		v.require(rate > 0 && !math.IsInf(rate, 1), "ramp.startRate", "%g is not a positive number of requests a second", rate)
-		v.require(len(p.Ramp.Steps) > 0, "ramp.startRate", "needs a step to grow to; add steps: doubling")
-		v.require(p.phaseHasHealthGate(Ramping), "ramp.startRate", "needs the health gate in phase %s; enable the gate, or remove the field", Ramping)
+		v.require(rate > 0 && !math.IsInf(rate, 1), "ramp.startRate", textBadStartRate, rate)
+		v.require(len(p.Ramp.Steps) > 0, "ramp.startRate", textNeedsSteps)
+		v.require(p.phaseHasHealthGate(Ramping), "ramp.startRate", textNeedsGateInPhase, Ramping)
 	}
 }
 
 func (p *Plan) validateCaps(v *validationErrors) {
-	v.require(p.Caps.Services >= 0, "caps.services", "%d is negative", p.Caps.Services)
+	v.require(p.Caps.Services >= 0, "caps.services", textNegativeCount, p.Caps.Services)
 	if most := p.Caps.Share; most > 0 {
 		for i, s := range p.Ramp.Steps {
-			v.require(s <= most, fmt.Sprintf("ramp.steps[%d]", i), "%s%% is above the cap of %s%%", s, most)
+			v.require(s <= most, fmt.Sprintf("ramp.steps[%d]", i), textAboveCap, s, most)
 		}
 	}
 	for i, w := range p.Caps.Windows {
 		if err := w.Validate(); err != nil {
-			v.require(false, fmt.Sprintf("caps.windows[%d]", i), "%v", err)
+			v.require(false, fmt.Sprintf("caps.windows[%d]", i), textCause, err)
 		}
 	}
 }

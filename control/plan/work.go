@@ -50,8 +50,8 @@ func (p *Plan) Ramps(kind, service, name string) bool {
 var workNamePattern = regexp.MustCompile(`^\S+( \S+)?$`)
 
 func (s workSelection) validate(v *validationErrors, field string) {
-	v.require(s.Ramp || len(s.Only)+len(s.Except) == 0, field, "only and except have no effect without ramp: true")
+	v.require(s.Ramp || len(s.Only)+len(s.Except) == 0, field, textSelectionNeedsRamp)
 	for _, name := range slices.Concat(s.Only, s.Except) {
-		v.require(workNamePattern.MatchString(name), field, "bad name %q; write the service, or the service and the name, such as \"order settle\"", name)
+		v.require(workNamePattern.MatchString(name), field, textBadWorkName, name)
 	}
 }

@@ -166,7 +166,7 @@ func (r *Runner) addToArchive(ctx context.Context, last *record.Record) error {
 		})
 	}
 	if err != nil {
-		return fmt.Errorf("channel %s: release %s cannot be archived: %w", last.Channel, last.Release(), err)
+		return textCannotArchive.NewError(last.Channel, last.Release(), err)
 	}
 	return nil
 }
@@ -179,7 +179,7 @@ func (r *Runner) loadReleases(ctx context.Context, channel string) (last *record
 	}
 	text, err := r.store.Load(ctx, archivePrefix+channel)
 	if err != nil {
-		return nil, nil, fmt.Errorf("releases of %s: %w", channel, err)
+		return nil, nil, textInReleases.NewError(channel, err)
 	}
 	list, err := parseArchiveList(channel, text)
 	earlier = slices.DeleteFunc(list.Releases, func(e archiveEntry) bool { return last != nil && e.isSameRelease((*Record)(last).Summary()) }) // the next release was refused
@@ -224,13 +224,13 @@ func (r *Runner) findAttempt(ctx context.Context, channel, name string, began ti
 	if i := slices.IndexFunc(earlier, func(e archiveEntry) bool { return isWanted(e.Summary) }); i >= 0 {
 		text, err := r.store.Load(ctx, archiveSlotDataID(channel, earlier[i].Slot))
 		if err != nil {
-			return nil, fmt.Errorf("release %s of %s: %w", name, channel, err)
+			return nil, textInNamedRelease.NewError(name, channel, err)
 		}
 		if rec, err := record.Parse(channel, text); err != nil || rec.Release() == name { // otherwise a newer one has just taken the slot
 			return public(rec, err)
 		}
 	}
-	return nil, fmt.Errorf("channel %s: %w named %q among the last %d; \"bluegreen releases %[1]s\" lists them", channel, ErrNoRelease, name, maxKeptReleases)
+	return nil, textNoSuchRelease.NewError(channel, ErrNoRelease, name, maxKeptReleases, channel)
 }
 
 // OlderPlanWarning returns a warning if a plan has the name or the versions of an earlier release that

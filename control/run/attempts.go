@@ -2,7 +2,6 @@ package run
 
 import (
 	"context"
-	"fmt"
 	"slices"
 
 	"github.com/bluegreen-go/bluegreen/control/run/internal/record"
@@ -27,7 +26,7 @@ func (r *Runner) EarlierAttempts(ctx context.Context, rec *Record) ([]*Record, e
 		}
 		text, err := r.store.Load(ctx, archiveSlotDataID(rec.Channel, e.Slot))
 		if err != nil {
-			return nil, fmt.Errorf("release %s of %s: %w", e.Release, rec.Channel, err)
+			return nil, textInNamedRelease.NewError(e.Release, rec.Channel, err)
 		}
 		// A damaged record, or a newer one in its slot, must not keep the report from being written.
 		if attempt, err := record.Parse(rec.Channel, text); err == nil && e.isSameRelease((*Record)(attempt).Summary()) {

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/phrase"
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/control/run/internal/clock"
 	"github.com/bluegreen-go/bluegreen/control/run/internal/lease"
@@ -42,7 +43,7 @@ func checkNoOtherRelease(b pendingRelease) error {
 	case b.previousRelease != nil && !b.previousRelease.State.Over():
 		return fmt.Errorf("channel %s: %w: %s", b.channelDoc.Name, ErrRuns, b.previousRelease.Release())
 	case b.channelDoc.IsActive():
-		return fmt.Errorf("channel %s: %w: a manual release is in progress; finish it first", b.channelDoc.Name, ErrRuns)
+		return textFinishManualRelease.NewError(b.channelDoc.Name, ErrRuns)
 	}
 	return nil
 }
@@ -82,7 +83,7 @@ func (r *Runner) readPendingRelease(ctx context.Context, text, stage string) (b 
 // checkNameAndRunner returns an error if the name of the release is used, or if this runner must not execute it.
 func (r *Runner) checkNameAndRunner(b pendingRelease) error {
 	if last := b.previousRelease; last != nil && last.Release() == b.record.Release() && last.State.Status == Completed {
-		return fmt.Errorf("channel %s: release %s has already ended (%s): choose a new release name", last.Channel, last.Release(), last.State.Status)
+		return textNameTaken.NewError(last.Channel, last.Release(), phrase.Status(string(last.State.Status)))
 	}
 	return r.checkMayExecute(b.record)
 }
@@ -194,7 +195,7 @@ func (r *Runner) checkStopped(ctx context.Context, rec *record.Record) error {
 	if isGone && gone.Controller == "" && !isNew {
 		return nil
 	}
-	return fmt.Errorf("channel %s: %w: %s is %s; pause or abort it before you replace it", rec.Channel, ErrRuns, rec.Release(), rec.State.Status)
+	return textStopBeforeReplace.NewError(rec.Channel, ErrRuns, rec.Release(), phrase.Status(string(rec.State.Status)))
 }
 
 // checkReplacement returns an error if the last release cannot be replaced by the new one.
@@ -202,10 +203,10 @@ func checkReplacement(b pendingRelease) error {
 	last := b.previousRelease
 	p := b.record.ParsedPlan()
 	if p.Release == last.Release() && !last.IsAmendedBy(p) {
-		return fmt.Errorf("channel %s: %w: %s; give the new plan another name in the field release", p.Channel, ErrRuns, last.Release())
+		return textRenamePlan.NewError(p.Channel, ErrRuns, last.Release())
 	}
 	if p.IsConfigOnly() && !last.ParsedPlan().IsConfigOnly() && last.State.Deployed {
-		return fmt.Errorf("plan: release %s has deployed code, and a plan without deploy cannot take that back; add deploy, or roll the release back", last.Release())
+		return textNeedsDeploy.NewError(last.Release())
 	}
 	for _, service := range last.AddedOrRemovedServices() {
 		isEverywhere := b.channelDoc.HasOn(service, sdk.Blue) && b.channelDoc.HasOn(service, sdk.Green)
@@ -213,7 +214,7 @@ func checkReplacement(b pendingRelease) error {
 			continue
 		}
 		if b.channelDoc.IsActive() && !isEverywhere && !slices.Contains(b.record.AddedOrRemovedServices(), service) {
-			return fmt.Errorf("plan: release %s adds or removes service %s and has not ended; list %[2]s in add or in remove", last.Release(), service)
+			return textListChangingService.NewError(last.Release(), service, service)
 		}
 	}
 	return nil

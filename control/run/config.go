@@ -3,11 +3,10 @@ package run
 import (
 	"cmp"
 	"context"
-	"errors"
-	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/control/run/internal/record"
 	"github.com/bluegreen-go/bluegreen/internal/appconfig"
@@ -15,7 +14,7 @@ import (
 )
 
 // ErrUnchanged is wrapped by the error for a plan whose versions and documents are in force already.
-var ErrUnchanged = errors.New("nothing to release")
+var ErrUnchanged = message.Declare("run.nothing-to-release", "nothing to release").NewError()
 
 // ConfigPreview describes what a plan does to one document.
 type ConfigPreview struct {
@@ -51,7 +50,7 @@ func (r *Runner) previewConfig(ctx context.Context, rec *record.Record) (all []C
 		v.Name = appconfig.NewName(cmp.Or(c.Namespace, r.configNamespace), c.Group, c.DataID)
 		v.Type = c.Type
 		if v.NewContent == "" {
-			return nil, fmt.Errorf("plan: config: %w: this process does not have the file %s; begin the release with bluegreen apply", ErrIllegal, c.File)
+			return nil, textFileMissing.NewError(ErrIllegal, c.File)
 		}
 		if v.OldContent, err = r.store.Configs(p.Channel).Load(ctx, v.Name); err != nil {
 			return nil, err
@@ -126,7 +125,7 @@ func (r *Runner) prepareConfig(ctx context.Context, rec *record.Record) ([]Confi
 	var changed []ConfigPreview
 	for _, v := range all {
 		if v.Refusal != "" {
-			return nil, fmt.Errorf("release of document %s: %w: %s", v.Name, ErrIllegal, v.Refusal)
+			return nil, textDocumentRefused.NewError(v.Name, ErrIllegal, v.Refusal)
 		}
 		if v.Before != v.After {
 			changed = append(changed, v)
@@ -192,7 +191,7 @@ func (r *Runner) prepareConfigRollback(ctx context.Context, rec *record.Record) 
 		}
 		if record.IsConfigEdit(c, content) {
 			if !configs.IsForced() {
-				return fmt.Errorf("%s: %w: document %s was edited after release %s; \"bluegreen rollback %s --force\" discards the edit", Rollback, ErrIllegal, c.Name, rec.Release(), rec.Channel)
+				return textDocumentEdited.NewError(Rollback, ErrIllegal, c.Name, rec.Release(), rec.Channel)
 			}
 			rec.Facts.Config[i].Reverts = appconfig.Hash(content)
 		}

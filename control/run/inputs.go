@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/message"
+	"github.com/bluegreen-go/bluegreen/control/internal/phrase"
 	"github.com/bluegreen-go/bluegreen/control/internal/reporting"
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/control/run/internal/clock"
@@ -31,7 +33,7 @@ func (r *Runner) Possible(ctx context.Context, rec *Record) []Input {
 // state does not accept the input.
 func (r *Runner) Submit(ctx context.Context, channel string, in Input, why string) (*Record, error) {
 	if !slices.Contains(OperatorInputs, in) {
-		return nil, fmt.Errorf("%s: %w: no such command", in, ErrIllegal)
+		return nil, textNoSuchCommand.NewError(in, ErrIllegal)
 	}
 	for {
 		rec, err := r.client().Load(ctx, channel, nil)
@@ -103,7 +105,7 @@ func withPossibleCommands(err error, channel string, possible []Input) error {
 	for i, in := range possible {
 		commands[i] = fmt.Sprintf("\"bluegreen %s %s\"", in, channel)
 	}
-	return fmt.Errorf("%w; possible now: %s", err, strings.Join(commands, ", "))
+	return textPossibleNow.NewError(err, strings.Join(commands, ", "))
 }
 
 // abortsWithoutReports reports whether a rollback begins its abort before it reads the processes, because that
@@ -123,6 +125,8 @@ type MovedError struct {
 	Channel string
 	At      int64    // the revision that the decision was based on
 	Since   []Change // the changes after it, as far as the log contains them
+
+	rec *record.Record // has the codes of the reasons
 }
 
 // Error lists the changes since the decision.
@@ -132,6 +136,21 @@ func (e *MovedError) Error() string {
 		texts[i] = c.String()
 	}
 	return fmt.Sprintf("release of %s has changed since revision %d: %s", e.Channel, e.At, strings.Join(texts, "; "))
+}
+
+// Messages returns the text of each change in the form that the panel translates.
+func (e *MovedError) Messages() (texts []message.Message) {
+	rec := cmp.Or(e.rec, &record.Record{})
+	for _, c := range e.Since {
+		text := textChange.New(c.Step, c.Input, phrase.Status(string(c.Status)), c.By)
+		if c.Why != "" {
+			text = textChangeReason.New(text, rec.ReasonOf(c.Why))
+		} else if c.Health != "" {
+			text = textChangeHealth.New(text, rec.MessageOf(c.Health))
+		}
+		texts = append(texts, text.OrText(c.String()))
+	}
+	return texts
 }
 
 // checkExpectedRevision returns a [MovedError] if the input was decided on another revision than the record's.
@@ -152,11 +171,11 @@ func checkExpectedRevision(rec *record.Record, at int64, in Input) error {
 	if byItself && slices.Contains([]Input{Pause, Abort, Rollback}, in) { // they still mean the same one step later, and must not come too late
 		return nil
 	}
-	return &MovedError{Channel: rec.Channel, At: at, Since: since}
+	return &MovedError{Channel: rec.Channel, At: at, Since: since, rec: rec}
 }
 
 // ErrNoReason is wrapped by the error for an override without a reason.
-var ErrNoReason = errors.New("an override needs a reason")
+var ErrNoReason = message.Declare("run.reason-required", "an override needs a reason").NewError()
 
 // Override disables a gate for the present step only. If the gate has already stopped the step, the
 // step needs a [Retry] as well. The error wraps [ErrNoReason] if why is empty and [ErrIllegal] if
@@ -174,7 +193,7 @@ func (r *Runner) Override(ctx context.Context, channel, gate, why string) (*Reco
 			return public(rec, err)
 		}
 		if names := (*Record)(rec).Gates(); !slices.Contains(names, gate) {
-			return nil, fmt.Errorf("%s: %w: the step (%s) has no gate %q (want one of %q)", Override, ErrIllegal, rec.Step(), gate, names)
+			return nil, textNoSuchGate.NewError(Override, ErrIllegal, rec.Step(), gate, names)
 		}
 		if rec.IsOverridden(gate) {
 			return public(rec, nil)
@@ -247,7 +266,7 @@ func (s *session) attemptAbort(ctx context.Context) error {
 		if rec.State.Status == Aborting {
 			_ = s.Apply(ctx, rec, s.newChange(result)) // the caller gets the failure in any case
 		}
-		return fmt.Errorf("release of %s is %s: %w", rec.Channel, rec.State.Status, cmp.Or(result.Err, errors.New(result.Why.String())))
+		return textReleaseStopped.NewError(rec.Channel, phrase.Status(string(rec.State.Status)), cmp.Or(result.Err, message.Error(result.Why, nil)))
 	case in == record.AbortTooLate && !rec.State.SkipsDelays():
 		return errors.Join(result.Err, s.Apply(ctx, rec, s.newChange(result)))
 	}

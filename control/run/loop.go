@@ -371,7 +371,7 @@ func (s *session) watchController(ctx context.Context, rec *record.Record) (*rec
 		}
 		if next.Release() != rec.Release() {
 			return rec, cmp.Or(checkNotReplaced(rec, next),
-				fmt.Errorf("channel %s: release %s has ended and release %s has begun; \"bluegreen releases %[1]s\" shows the result", rec.Channel, rec.Release(), next.Release()))
+				textReleaseReplaced.NewError(rec.Channel, rec.Release(), next.Release(), rec.Channel))
 		}
 		rec = next
 	}

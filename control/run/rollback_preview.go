@@ -11,6 +11,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/internal/difference"
 	"github.com/bluegreen-go/bluegreen/control/internal/fleet"
 	"github.com/bluegreen-go/bluegreen/control/internal/message"
+	"github.com/bluegreen-go/bluegreen/control/internal/phrase"
 	"github.com/bluegreen-go/bluegreen/control/internal/reporting"
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/control/run/internal/record"
@@ -83,7 +84,7 @@ func (r *Runner) PreviewRollback(ctx context.Context, channel string) (*Rollback
 	}
 	p := &RollbackPreview{Aborts: rec.State.Status == Aborting}
 	for _, doubt := range doubts {
-		p.warn(message.Text(doubt))
+		p.warn(phrase.Problem(doubt))
 	}
 	p.warn(describeLosses(rec, ch, reports)...)
 	whyNoAbort, awaited, _ := rec.RollbackChoice()

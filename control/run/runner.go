@@ -2,7 +2,6 @@ package run
 
 import (
 	"context"
-	"fmt"
 	"log/slog"
 	"time"
 
@@ -155,8 +154,7 @@ func (r *Runner) isRunByController(rec *record.Record) bool {
 // checkMayExecute returns an error if this runner must not execute the release.
 func (r *Runner) checkMayExecute(rec *record.Record) error {
 	if r.isRunByController(rec) {
-		return fmt.Errorf("release %s: %w: only the controller of %s can run a plan with deploy.controller; change the templates there to begin a release",
-			rec.Release(), ErrIllegal, rec.ParsedPlan().Deploy.Controller.Name)
+		return textControllerOnly.NewError(rec.Release(), ErrIllegal, rec.ParsedPlan().Deploy.Controller.Name)
 	}
 	if r.controller != nil {
 		return r.controller.Check((*Record)(rec))

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/control/internal/setup"
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/control/run/internal/clock"
@@ -64,12 +65,17 @@ func newRefusal(channel string, found setup.Findings) error {
 	case len(refusals) == 0:
 		return nil
 	case refusals.AreCausedBy(setup.InvalidPlan):
-		return fmt.Errorf("plan: %s: %s", refusals[0].Field, refusals[0])
+		return textInvalidField.NewError(refusals[0].Field, refusals[0].Message())
 	case refusals.AreCausedBy(setup.OtherRelease):
-		return &store.RuleError{Channel: channel, Rule: store.S3, Detail: refusals.String()}
+		return newRuleError(channel, store.S3, refusals)
 	default:
-		return &store.RuleError{Channel: channel, Rule: store.Order, Detail: refusals.String()}
+		return newRuleError(channel, store.Order, refusals)
 	}
+}
+
+// newRuleError returns an error that wraps a [store.RuleError], and keeps the codes of the findings.
+func newRuleError(channel string, rule store.Rule, refusals setup.Findings) error {
+	return message.Error(textRefused.New(channel, refusals.Message()), &store.RuleError{Channel: channel, Rule: rule, Detail: refusals.String()})
 }
 
 // BeginPreview says whether a release would begin. It would if Refusals and Waits are empty.

@@ -55,9 +55,9 @@ func checkChangesCode(rec *record.Record) error {
 	switch {
 	case rec.Replaces != nil, rec.Stage != "": // the next stage needs the release of this one
 	case rec.ParsedPlan().IsConfigOnly():
-		return fmt.Errorf("channel %s: %w: the documents already have this content", rec.Channel, ErrUnchanged)
+		return textSameContent.NewError(rec.Channel, ErrUnchanged)
 	case rec.ChangesNoCode():
-		return fmt.Errorf("channel %s: %w: the services already have these versions", rec.Channel, ErrUnchanged)
+		return textSameVersions.NewError(rec.Channel, ErrUnchanged)
 	}
 	return nil
 }
@@ -99,8 +99,7 @@ func (r *Runner) refuseDrift(ctx context.Context, rec *record.Record, st *store.
 	if fields := rec.WayBack(); fields != "" {
 		byPlan += "; start from " + fields
 	}
-	return fmt.Errorf("%s: %w: channel %s has changed since release %s, so nothing was rolled back:\n  %s\n%s\nto deploy the old versions of the services in the channel anyway, run \"bluegreen rollback %[3]s --force\"",
-		Rollback, ErrIllegal, rec.Channel, rec.Release(), strings.Join(found, "\n  "), byPlan)
+	return textChannelDrifted.NewError(Rollback, ErrIllegal, rec.Channel, rec.Release(), strings.Join(found, "\n  "), byPlan, rec.Channel)
 }
 
 // maxComparedReleases limits the archived releases that the preview of a rollback reads.

@@ -36,7 +36,7 @@ const (
 //
 // Fields: Rule, Channel, Detail.
 //
-// Methods: Error.
+// Methods: Error, Message.
 //
 // See [github.com/bluegreen-go/bluegreen/control/store/internal/model.RuleError].
 type RuleError = model.RuleError

@@ -61,7 +61,7 @@ type Progress = model.Progress
 //
 // Fields: Channel, Revision, What, Took, Processes, Forced.
 //
-// Methods: String.
+// Methods: Message, String.
 //
 // See [github.com/bluegreen-go/bluegreen/control/store/internal/model.Passed].
 type Passed = model.Passed
@@ -97,7 +97,7 @@ type Certified = model.Certified
 //
 // Fields: Certificate.
 //
-// Methods: String.
+// Methods: Message, String.
 //
 // See [github.com/bluegreen-go/bluegreen/control/store/internal/model.Revoked].
 type Revoked = model.Revoked
@@ -106,7 +106,7 @@ type Revoked = model.Revoked
 //
 // Fields: Channel, Text.
 //
-// Methods: String.
+// Methods: Message, String.
 //
 // See [github.com/bluegreen-go/bluegreen/control/store/internal/model.Warned].
 type Warned = model.Warned

@@ -3,11 +3,11 @@ package view
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/internal/input/value"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -15,7 +15,7 @@ import (
 )
 
 // ErrCarried is wrapped by the error for an invalid [Question.Text].
-var ErrCarried = errors.New("invalid trace context of the request")
+var ErrCarried = message.Declare("view.invalid-context", "invalid trace context of the request").NewError()
 
 // Question selects the calls that an [Explainer] explains: the call to one service, or a call to
 // each service of Channel.
@@ -159,7 +159,7 @@ func findCaller(ctx context.Context, s *store.Store, from string) (Caller, *sdk.
 			return Caller{Service: id.Service, Color: id.Color, Lane: id.Lane, Process: fmt.Sprintf("%s:%d [%s]", id.Host, id.PID, id.Boot)}, &reports[i], nil
 		}
 	}
-	return Caller{}, nil, fmt.Errorf("no process of service %q sends reports%s", from, value.Meant(from, known...))
+	return Caller{}, nil, textNoCaller.NewError(from, value.Meant(from, known...))
 }
 
 // rulesOfCaller returns the rules at the revisions that the caller reports. It also returns a text for

@@ -23,7 +23,7 @@ func ExplainMissing(ctx context.Context, s *store.Store, channel string, err err
 		return err
 	}
 	if lost := s.CheckLost(ctx, channel); lost != nil {
-		return fmt.Errorf("%w, but %w", missing, lost)
+		return textMissingButLost.NewError(missing, lost)
 	}
 	known, _ := s.Channels(ctx) // without the index there is no suggestion
 	return fmt.Errorf("%w%s", missing, cmp.Or(value.Meant(channel, known...), `; "bluegreen channel list" shows all channels`))

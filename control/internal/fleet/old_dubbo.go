@@ -2,7 +2,6 @@ package fleet
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/instancelist"
@@ -32,13 +31,13 @@ func (o OldDubbo) Obstacle() (text, remedy message.Message) {
 }
 
 // DescribeOldDubbo returns the obstacles with their remedies on one line.
-func DescribeOldDubbo(all []OldDubbo) string {
-	var parts []string
+func DescribeOldDubbo(all []OldDubbo) message.Message {
+	var parts []message.Message
 	for _, o := range all {
 		text, remedy := o.Obstacle()
-		parts = append(parts, text.String(), remedy.String())
+		parts = append(parts, text, remedy)
 	}
-	return strings.Join(parts, "; ")
+	return message.Join(parts...)
 }
 
 // FindGuardedOldDubbo returns the services of the channel whose guards report an old Dubbo.

@@ -48,7 +48,8 @@ func (f Format) verbs() []string {
 func (f Format) NumArgs() int { return len(f.verbs()) }
 
 // New returns a message with the arguments. An argument that is a [Message] is translated with the
-// new message; its verb must be %s. Any other argument is formatted now, with its verb.
+// new message; its verb must be %s. An error keeps its codes, see [OfError]. Any other argument is formatted now, with
+// its verb.
 func (f Format) New(args ...any) Message {
 	verbs := f.verbs()
 	var parts []Message
@@ -56,6 +57,9 @@ func (f Format) New(args ...any) Message {
 		part, isMessage := arg.(Message)
 		if !isMessage {
 			part = Text(fmt.Sprintf(verbs[i], arg))
+		}
+		if err, isError := arg.(error); isError {
+			part = OfError(err).OrText(part.text)
 		}
 		parts = append(parts, part)
 	}

@@ -4,7 +4,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/bluegreen-go/bluegreen/control/internal/difference"
 	"github.com/bluegreen-go/bluegreen/control/internal/fleet"
 	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/libversion"
@@ -20,11 +19,17 @@ var (
 )
 
 func findUnsafeDifferences(_ *Snapshot, c *Channel) []Finding {
-	unsafe := slices.DeleteFunc(slices.Clone(c.Differences), func(d difference.Difference) bool { return d.Refusal == "" })
+	var unsafe []message.Message
+	for _, d := range c.Differences {
+		if refusal := d.Refusal; refusal != "" {
+			d.Refusal = "" // the panel recognises both texts separately
+			unsafe = append(unsafe, textWithRefusal.New(d, refusal))
+		}
+	}
 	if len(unsafe) == 0 {
 		return nil
 	}
-	return []Finding{{Text: textf("colour %s cannot get traffic: %s", c.NewColor, difference.Join(unsafe, "; "))}}
+	return []Finding{{Text: textUnsafeDifferences.New(message.Color(c.NewColor), message.Join(unsafe...))}}
 }
 
 // findRemovedMethods names the services that refer to the interface of a removed method. Reports do not say which
@@ -43,8 +48,8 @@ func findRemovedMethods(_ *Snapshot, c *Channel) (all []Finding) {
 	for _, u := range uses {
 		all = append(all, Finding{
 			Subject: u.service,
-			Text:    textf("%s on %s lacks %s, which %s may call", u.service, c.NewColor, strings.Join(methods[u], ", "), u.callers),
-			Remedy:  textf("if these calls exist, abort, and first release the callers without them"),
+			Text:    textLacksMethods.New(u.service, message.Color(c.NewColor), strings.Join(methods[u], ", "), u.callers),
+			Remedy:  textLacksMethodsRemedy.New(),
 		})
 	}
 	return all

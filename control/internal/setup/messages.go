@@ -98,5 +98,5 @@ func findBacklogs(s *Snapshot, c *Channel) []Finding {
 	if len(backlogs) == 0 {
 		return nil
 	}
-	return []Finding{{Text: textf("as soon as %s gets any traffic, it consumes the whole backlog of its consumer groups: at least %s", c.NewColor, strings.Join(backlogs, ", "))}}
+	return []Finding{{Text: textWholeBacklog.New(message.Color(c.NewColor), strings.Join(backlogs, ", "))}}
 }

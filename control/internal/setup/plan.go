@@ -33,7 +33,7 @@ func findUnusableDeployment(s *Snapshot) []Finding {
 	if s.Host.Deployment == nil {
 		return nil
 	}
-	return []Finding{{Subject: "this host", Text: textf("%v", s.Host.Deployment), Remedy: textf("correct the plan, or run the release on a host that can deploy")}}
+	return []Finding{{Subject: "this host", Text: message.OfError(s.Host.Deployment), Remedy: textCannotDeployRemedy.New()}}
 }
 
 func findMissingVariables(s *Snapshot) []Finding {

@@ -74,8 +74,8 @@ func findUncoloredNewCode(s *Snapshot, c *Channel) []Finding {
 		names = append(names[:maxNamedProcesses], fmt.Sprintf("and %d more", more))
 	}
 	return []Finding{{
-		Text:   textf("the new code runs without a colour, so no rule keeps calls, messages and jobs from it: %s", strings.Join(names, ", ")),
-		Remedy: textf("stop these processes, and make the deployment pass BLUE_GREEN_COLOR on; ssh and sudo drop variables"),
+		Text:   textUncoloredCode.New(strings.Join(names, ", ")),
+		Remedy: textUncoloredCodeRemedy.New(),
 	}}
 }
 
@@ -152,7 +152,7 @@ func findMixedVersions(s *Snapshot, c *Channel) []Finding {
 	if len(mixed) == 0 {
 		return nil
 	}
-	return []Finding{{Text: textf("these services run in more than one version: %s", strings.Join(mixed, "; "))}}
+	return []Finding{{Text: textMixedVersions.New(strings.Join(mixed, "; "))}}
 }
 
 func hasOtherRules(b fleet.Blocker) bool { return b.Kind == fleet.KindDiffers }

@@ -11,7 +11,6 @@ package setup
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/bluegreen-go/bluegreen/control/internal/fleet"
 	"github.com/bluegreen-go/bluegreen/control/internal/message"
@@ -107,8 +106,11 @@ type Finding struct {
 }
 
 // String returns the text, the remedy and the code on one line.
-func (f Finding) String() string {
-	return fmt.Sprintf("%s [%s]", message.Join(f.Text, f.Remedy), f.Code)
+func (f Finding) String() string { return f.Message().String() }
+
+// Message returns the text of [Finding.String] in the form that the panel translates.
+func (f Finding) Message() message.Message {
+	return textWithCode.New(message.Join(f.Text, f.Remedy), f.Code)
 }
 
 // Run returns the findings of all checks that apply at a moment, in the order of the list.
@@ -156,12 +158,15 @@ func (all Findings) AreCausedBy(cause Cause) bool {
 }
 
 // String returns the findings on one line.
-func (all Findings) String() string {
-	lines := make([]string, len(all))
+func (all Findings) String() string { return all.Message().String() }
+
+// Message returns the text of [Findings.String] in the form that the panel translates.
+func (all Findings) Message() message.Message {
+	lines := make([]message.Message, len(all))
 	for i, f := range all {
-		lines[i] = f.String()
+		lines[i] = f.Message()
 	}
-	return strings.Join(lines, "; ")
+	return message.Join(lines...)
 }
 
 // textf returns a message that the panel does not show, and so needs no translation.

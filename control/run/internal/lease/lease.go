@@ -6,7 +6,6 @@ import (
 	"context"
 	"crypto/rand"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"log/slog"
 	"slices"
@@ -87,7 +86,7 @@ func (d *List) NewestHeartbeat() *Heartbeat {
 
 // ErrLost means that the document was damaged or deleted while the release ran. Its content, with
 // the claim of a deployment, is unknown.
-var ErrLost = errors.New("the list of the processes that run the release was damaged or deleted")
+var ErrLost = message.Declare("lease.runners-lost", "the list of the processes that run the release was damaged or deleted").NewError()
 
 // Load returns the list of a channel. It is empty if there is no document.
 func Load(ctx context.Context, s *store.Store, channel string) (*List, error) {
@@ -143,7 +142,7 @@ func (l *Lease) Load(ctx context.Context) (d *List, err error) {
 		d, err = l.parse(text)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("runners of %s: %w", l.channel, err)
+		return nil, textInRunners.NewError(l.channel, err)
 	}
 	return d, nil
 }

@@ -3,7 +3,6 @@ package observe
 import (
 	"context"
 	"errors"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -384,7 +383,7 @@ func (r Reader) CheckAbortPossible(ctx context.Context, rec *record.Record) erro
 		return err
 	}
 	if st.Unreadable != "" {
-		return fmt.Errorf("release of %s: it is unknown whether the old code still runs: %s", rec.Channel, st.Unreadable)
+		return textOldCodeUnknown.NewError(rec.Channel, st.Unreadable)
 	}
 	now := *rec // other goroutines read the record
 	if err := r.ReadDeploymentStart(ctx, &now); err != nil {

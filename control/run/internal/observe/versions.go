@@ -28,7 +28,7 @@ func (r Reader) RecordVersions(ctx context.Context, rec, last *record.Record, ch
 	st, err := r.readProcesses(ctx, ch, slices.Concat(members, strangers))
 	switch {
 	case err != nil && rec.ListsVersions():
-		return fmt.Errorf("channel %s: the versions of its services cannot be read: %w", ch.Name, err)
+		return textVersionsUnreadable.NewError(ch.Name, err)
 	case err != nil: // the first drain records them
 		return nil
 	}
@@ -81,7 +81,7 @@ func (r Reader) checkMayJoin(ctx context.Context, st *store.Status, strangers, m
 			why = fmt.Sprintf("service %s is not in channel %s, and has no blue or green process%s; list a new service in add too", service, st.Channel.Name, value.Meant(service, members...))
 		}
 		if why != "" {
-			problems = append(problems, fmt.Errorf("plan: deploy.versions: %w: %s", record.ErrIllegal, why))
+			problems = append(problems, textInVersions.NewError(record.ErrIllegal, why))
 		}
 	}
 	return errors.Join(problems...)

@@ -1,16 +1,16 @@
 package record
 
 import (
-	"errors"
-	"fmt"
 	"slices"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/message"
+	"github.com/bluegreen-go/bluegreen/control/internal/phrase"
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 // ErrIllegal is wrapped by the error for an input that the present state does not accept.
-var ErrIllegal = errors.New("not allowed in the current state")
+var ErrIllegal = message.Declare("release.illegal", "not allowed in the current state").NewError()
 
 // Machine defines the legal inputs and the next states of a release. It is immutable.
 type Machine struct {
@@ -62,27 +62,27 @@ func (m *Machine) Fences(s State) bool {
 // Next returns the state after an input. If the state does not accept the input, the error wraps
 // [ErrIllegal] and gives the reason.
 func (m *Machine) Next(s State, in Input) (State, error) {
-	refuse := func(format string, args ...any) (State, error) {
-		return s, fmt.Errorf("%s: %w: %s", in, ErrIllegal, fmt.Sprintf(format, args...))
+	refuse := func(why message.Format, args ...any) (State, error) {
+		return s, textRefusedInput.NewError(in, ErrIllegal, why.NewError(args...))
 	}
 	switch {
 	case in == Rollback:
 		// One command must lead back from every state, also from a completed release. So no guard comes before it.
 		return m.rollback(s, refuse)
 	case in == Abort && s.Status == Completed:
-		return refuse("the release is completed")
+		return refuse(textCompleted)
 	case in == Ask, s.IsAsking && (in == Continue || in == Fail):
 		// A question has interrupted its step. The ordinary Continue would skip the rest of that step, and raise the share.
 		return nextInQuestion(s, in, refuse)
 	case s.Over():
 		// At may be beyond the last step. All that follows may read the step.
-		return refuse("the release is %s", s.StatusText())
+		return refuse(textHasStatus, phrase.Status(s.StatusText()))
 	case s.IsRollback() && slices.Contains([]Input{Abort, GateBad, GiveUp}, in):
 		// An abort sends all traffic to the second colour. A rollback may have drained that colour, or be deploying it.
-		return refuse("the release is being rolled back")
+		return refuse(textRollingBack)
 	case s.DeploysWitness() && slices.Contains([]Input{Abort, GateBad, GiveUp}, in):
 		// The same holds here: the old code does not serve yet, so an abort has no place for the traffic.
-		return refuse("%s is getting the old code as a witness", m.plan.First.Other())
+		return refuse(textDeploysWitness, message.Color(m.plan.First.Other()))
 	case s.DeploysWitness() && s.Status == Running && in == Fail:
 		// The runner has taken this half out by itself. The ordinary Fail would leave it out until an operator comes.
 		return m.deployAgain(plan.Redeploying), nil
@@ -101,7 +101,7 @@ func (m *Machine) nextByInput(s State, in Input, refuse refuseFunc) (State, erro
 		return m.completeStep(s, refuse)
 	case Fail:
 		if s.Status != Running && s.Status != Holding && s.Status != Aborting {
-			return refuse("no step is in progress")
+			return refuse(textNoStep)
 		}
 		if s.Status != Aborting {
 			s.Status = Failed
@@ -109,7 +109,7 @@ func (m *Machine) nextByInput(s State, in Input, refuse refuseFunc) (State, erro
 		return s, nil // the runner retries an abort
 	case AbortTooLate:
 		if s.Status != Aborting || m.Step(s).Phase != plan.Redeploying {
-			return refuse("no deployment is being aborted")
+			return refuse(textNoAbortedDeployment)
 		}
 		if s.SkipsDelays() {
 			return m.redeployBoth(m.plan.First.Other(), s.Why), nil
@@ -118,12 +118,12 @@ func (m *Machine) nextByInput(s State, in Input, refuse refuseFunc) (State, erro
 		return s, nil
 	case Elapsed:
 		if s.Status != Holding {
-			return refuse("the release is %s", s.Status)
+			return refuse(textHasStatus, phrase.Status(string(s.Status)))
 		}
 		return m.advanceToNextStep(s), nil
 	case Continue:
 		if s.Status != Waiting && s.Status != Holding {
-			return refuse("the release is %s", s.Status)
+			return refuse(textHasStatus, phrase.Status(string(s.Status)))
 		}
 		s.Status = Waiting
 		return m.advanceToNextStep(s), nil
@@ -134,10 +134,10 @@ func (m *Machine) nextByInput(s State, in Input, refuse refuseFunc) (State, erro
 			s.Status = Paused
 			return s, nil
 		}
-		return refuse("the release is %s", s.Status)
+		return refuse(textHasStatus, phrase.Status(string(s.Status)))
 	case Resume:
 		if s.Status != Paused {
-			return refuse("the release is %s", s.Status)
+			return refuse(textHasStatus, phrase.Status(string(s.Status)))
 		}
 		s.Status = s.Was
 		s.Was = ""
@@ -153,12 +153,12 @@ func (m *Machine) nextByInput(s State, in Input, refuse refuseFunc) (State, erro
 		case Running, Holding, Waiting, Paused, Failed:
 			return s, nil
 		}
-		return refuse("the release is %s", s.Status)
+		return refuse(textHasStatus, phrase.Status(string(s.Status)))
 	}
-	return refuse("unknown input")
+	return refuse(textUnknownInput)
 }
 
-type refuseFunc func(format string, args ...any) (State, error)
+type refuseFunc func(why message.Format, args ...any) (State, error)
 
 // nextInQuestion returns the state when the gate health asks, when an operator accepts, or when the wait ends.
 func nextInQuestion(s State, in Input, refuse refuseFunc) (State, error) {
@@ -174,7 +174,7 @@ func nextInQuestion(s State, in Input, refuse refuseFunc) (State, error) {
 		s.Status = Failed
 		s.IsAsking = false
 	default:
-		return refuse("the release is %s", s.Status)
+		return refuse(textHasStatus, phrase.Status(string(s.Status)))
 	}
 	return s, nil
 }
@@ -186,7 +186,7 @@ func (m *Machine) completeStep(s State, refuse refuseFunc) (State, error) {
 	case s.Status == Aborting:
 		s.Status = Aborted
 	case s.Status != Running:
-		return refuse("no step is in progress")
+		return refuse(textNoStep)
 	case step.Hold > 0 || len(step.Gates) > 0:
 		s.Status = Holding
 	case step.Manual:
@@ -229,7 +229,7 @@ func (m *Machine) retry(s State, refuse refuseFunc) (State, error) {
 	case Aborted:
 		return m.deployAgain(plan.Deploying), nil
 	}
-	return refuse("the release is %s", s.Status)
+	return refuse(textHasStatus, phrase.Status(string(s.Status)))
 }
 
 // deployAgain returns the first state of a deployment.
@@ -243,10 +243,10 @@ func (m *Machine) abort(s State, in Input, refuse refuseFunc) (State, error) {
 	isHalted := s.Status == Paused || s.Status == Failed
 	switch {
 	case s.isInAbort():
-		return refuse("the release is %s", s.Status)
+		return refuse(textHasStatus, phrase.Status(string(s.Status)))
 	case in == GateBad && isHalted && len(m.Step(s).During) == 0:
 		// An operator is in charge of a halted release. Only a gate that compares new code with the old may overrule that.
-		return refuse("the release is %s", s.Status)
+		return refuse(textHasStatus, phrase.Status(string(s.Status)))
 	}
 	switch step := m.Step(s); {
 	case step.Kind == plan.Activate && !s.Deployed: // the channel has not changed yet
@@ -256,14 +256,14 @@ func (m *Machine) abort(s State, in Input, refuse refuseFunc) (State, error) {
 		s.Status = Failed
 		return s, nil
 	case step.Phase == plan.Returning && step.Kind == plan.Finish:
-		return refuse("both colours have the old code")
+		return refuse(textBothOld)
 	case in == GateBad && (step.Phase == plan.Redeploying || step.Phase == plan.Balancing):
 		// The old code may be gone, and only a rollback deploys it. An operator decides, because the data may have changed.
 		s.Status = Failed
 		s.IsAsking = false
 		return s, nil
 	case step.Phase == plan.Balancing:
-		return refuse("%s has the new code too", m.plan.First.Other())
+		return refuse(textBothNew, message.Color(m.plan.First.Other()))
 	}
 	return State{Status: Aborting, At: s.At, Deployed: s.Deployed}.on(s.route()), nil
 }
@@ -282,7 +282,7 @@ func (m *Machine) giveUp(s State, refuse refuseFunc) (State, error) {
 	case s.Status == Aborted:
 		return back, nil
 	case s.Status != Failed || m.Step(s).Phase != plan.Draining:
-		return refuse("the release is not aborted")
+		return refuse(textNotAborted)
 	case s.Deployed: // the colour has the code of a replaced release, and may not be out yet
 		return m.rollback(s, refuse)
 	case m.Step(s).Kind == plan.Activate: // the channel may still be idle

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -40,9 +41,9 @@ func (r *Record) CheckInput(in Input, st *store.Status) error {
 	case st == nil, in != Rollback, r.State.Status != Completed:
 		return nil
 	case st.Channel.IsActive():
-		return fmt.Errorf("channel %s: %w: a manual release is in progress", r.Channel, ErrRuns)
+		return textManualRelease.NewError(r.Channel, ErrRuns)
 	case st.Channel.Release.ID != r.Release():
-		return fmt.Errorf("%s: %w: channel %s has had a manual release since release %s; release the old version with a plan", Rollback, ErrIllegal, r.Channel, r.Release())
+		return textManualReleaseSince.NewError(Rollback, ErrIllegal, r.Channel, r.Release())
 	}
 	return nil
 }
@@ -79,7 +80,7 @@ func ColorToAbort(st *store.Status) (sdk.Color, error) {
 	default:
 		return color, nil
 	}
-	return sdk.Neutral, fmt.Errorf("manual release of %s: %w: %s", name, ErrIllegal, why)
+	return sdk.Neutral, textInManualRelease.NewError(name, ErrIllegal, why)
 }
 
 // CheckAbort returns an error that wraps [ErrIllegal] if the second colour cannot take the traffic back.
@@ -89,13 +90,13 @@ func ColorToAbort(st *store.Status) (sdk.Color, error) {
 func (r *Record) CheckAbort(st *store.Status) error {
 	second := r.First().Other()
 	if r.HasRejectedSecondColor() {
-		return fmt.Errorf("release of %s: %s: %w: %s has the new code too; \"bluegreen rollback %[1]s\" deploys the old code again", r.Channel, Abort, ErrIllegal, second)
+		return textAbortTooLate.NewError(r.Channel, Abort, ErrIllegal, message.Color(second), r.Channel)
 	}
 	if r.State.Over() || r.Step().Phase != plan.Redeploying || st.Channel.StageOf(second) != sdk.Out {
 		return nil
 	}
 	if why := r.whyOldCodeCannotServe(st, second); why != "" {
-		return fmt.Errorf("release of %s: %s: %w: %s; \"bluegreen rollback %[1]s\" deploys the old code again", r.Channel, Abort, ErrIllegal, why)
+		return textOldCodeCannotServe.NewError(r.Channel, Abort, ErrIllegal, why, r.Channel)
 	}
 	return nil
 }

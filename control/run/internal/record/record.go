@@ -18,7 +18,6 @@ package record
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -35,12 +34,12 @@ import (
 
 // Errors to test with [errors.Is].
 var (
-	ErrNoRelease = errors.New("no release")
-	ErrRuns      = errors.New("a release is already running")
+	ErrNoRelease = message.Declare("release.no-release", "no release").NewError()
+	ErrRuns      = message.Declare("release.already-running", "a release is already running").NewError()
 )
 
 // ErrChanged is wrapped by the error for work on a record that is no longer the stored one.
-var ErrChanged = errors.New("the release was changed by another process")
+var ErrChanged = message.Declare("release.changed-by-other", "the release was changed by another process").NewError()
 
 // Record is the stored state of a release.
 type Record struct {

@@ -15,11 +15,11 @@ import (
 func (m *Machine) rollback(s State, refuse refuseFunc) (State, error) {
 	switch {
 	case s.IsAbandoned:
-		return refuse("release %s was abandoned; release the older version again", m.plan.Release)
+		return refuse(textAbandoned, m.plan.Release)
 	case s.Status == GivenUp:
-		return refuse("both colours have the code from before release %s; release an older version with a plan", m.plan.Release)
+		return refuse(textAlreadyOld, m.plan.Release)
 	case s.IsRollback() && s.Status != Failed && s.Status != Paused:
-		return refuse("the release is already being rolled back")
+		return refuse(textAlreadyRollingBack)
 	case s.route() == witnessing:
 		return m.redeployBoth(m.plan.First.Other(), ""), nil
 	case s.route().restoresSecond():

@@ -109,7 +109,7 @@ func Parse(channel, text string) (*Record, error) {
 		p, err = r.openEnvelope(p)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("release of %s: its plan: %w", channel, err)
+		return nil, textInPlan.NewError(channel, err)
 	}
 	r.setPlan(p)
 	r.watch = r.questionsInLog()
@@ -121,7 +121,7 @@ func Parse(channel, text string) (*Record, error) {
 	n := len(r.Machine().Steps(r.State))
 	hasStep := 0 <= r.State.At && r.State.At < n || r.State.At == n && r.State.Over()
 	if r.APIVersion != r.apiVersion() || !hasStep {
-		return nil, fmt.Errorf("release of %s: %w: step %d of %d, apiVersion %q", channel, sdk.ErrInvalidDocument, r.State.At, n, r.APIVersion)
+		return nil, textInvalidRecord.NewError(channel, sdk.ErrInvalidDocument, r.State.At, n, r.APIVersion)
 	}
 	if r.Code.Blue.Runs == "" || r.Code.Green.Runs == "" {
 		r.Code = r.machine.Code(r.State)
@@ -173,7 +173,7 @@ func (r *Record) CheckSize() error {
 	r.APIVersion = r.apiVersion()
 	text, err := r.renderWhole()
 	if errors.Is(err, sdk.ErrTooLarge) || len(text) > maxInitialRecordSize {
-		return fmt.Errorf("plan: %w: the plan and the release state together exceed the limit of %s; shorten the plan", sdk.ErrTooLarge, value.Size(maxInitialRecordSize))
+		return textPlanTooLarge.NewError(sdk.ErrTooLarge, value.Size(maxInitialRecordSize))
 	}
 	return err
 }

@@ -143,7 +143,7 @@ func (r *Record) CheckVersions(st *store.Status) error {
 		c := r.ChangeOf(service)
 		isDeployed := c.IsChanged || slices.Contains(r.Code.Of(r.First()).Unknown, service)
 		if isDeployed && !c.IsNew && c.From == "" {
-			problems = append(problems, fmt.Errorf("plan: deploy.versions: %w: %s", ErrIllegal, describeUnknownVersion(st, service, r.First().Other())))
+			problems = append(problems, textInVersions.NewError(ErrIllegal, describeUnknownVersion(st, service, r.First().Other())))
 		}
 	}
 	return errors.Join(problems...)

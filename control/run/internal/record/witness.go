@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/internal/message"
+	"github.com/bluegreen-go/bluegreen/control/internal/phrase"
 	"github.com/bluegreen-go/bluegreen/control/internal/response"
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -26,10 +27,10 @@ func (m *Machine) witnessSteps() []plan.Step {
 func (m *Machine) beginWitness(s State, refuse refuseFunc) (State, error) {
 	isInProgress := s.Status == Running || s.Status == Holding || s.Status == Waiting && !s.IsAsking
 	if !isInProgress {
-		return refuse("the release is %s", s.Status)
+		return refuse(textHasStatus, phrase.Status(string(s.Status)))
 	}
 	if phase := m.Step(s).Phase; phase != plan.Redeploying && phase != plan.Balancing {
-		return refuse("the second colour does not have the new code")
+		return refuse(textSecondIsOld)
 	}
 	return State{Status: Running, At: 1, Deployed: true}.on(witnessing), nil
 }
@@ -42,7 +43,7 @@ func (m *Machine) AfterWitness() State {
 // dismissWitness returns the state in which the second colour gets the new code again. That ends a question.
 func (m *Machine) dismissWitness(s State, refuse refuseFunc) (State, error) {
 	if s.Status != Running && (s.Status != Waiting || !s.IsAsking) || s.route() != forward || !m.Step(s).IsLastToAbort() {
-		return refuse("no witness is being compared")
+		return refuse(textNoWitness)
 	}
 	return m.deployAgain(plan.Redeploying), nil
 }

@@ -99,7 +99,7 @@ func (c Client) Apply(ctx context.Context, rec *record.Record, change record.Cha
 func (c Client) CheckUpToDate(ctx context.Context, rec *record.Record) error {
 	now, err := c.Load(ctx, rec.Channel, rec)
 	if err == nil && now.Revision != rec.Revision {
-		err = fmt.Errorf("release of %s: revision %d: %w", rec.Channel, now.Revision, record.ErrChanged)
+		err = textInRecordRevision.NewError(rec.Channel, now.Revision, record.ErrChanged)
 	}
 	return err
 }

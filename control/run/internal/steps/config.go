@@ -3,7 +3,6 @@ package steps
 import (
 	"context"
 	"errors"
-	"fmt"
 	"maps"
 	"slices"
 	"time"
@@ -78,7 +77,7 @@ func (e *Executor) CheckNoOtherConfigRelease(ctx context.Context, rec *record.Re
 		}
 		for _, name := range record.ConfigNames(other.ChangedConfig()) {
 			if slices.Contains(record.ConfigNames(rec.ChangedConfig()), name) {
-				return fmt.Errorf("document %s: %w: %s of channel %s changes it too; wait until that release is over", name, record.ErrRuns, other.Release(), channel)
+				return textDocumentInUse.NewError(name, record.ErrRuns, other.Release(), channel)
 			}
 		}
 	}
@@ -93,7 +92,7 @@ func (e *Executor) deployConfig(ctx context.Context, rec *record.Record, ch *sdk
 	}
 	color := rec.Step().Color
 	if ch.StageOf(color) != sdk.Out {
-		return fmt.Errorf("%s is %s: %w", color, ch.StageOf(color), store.ErrNotDrained)
+		return textAtStage.NewError(message.Color(color), ch.StageOf(color), store.ErrNotDrained)
 	}
 	pins, err := e.findPins(ctx, rec, rec.Code.Of(color).Wants)
 	if err != nil {
@@ -159,7 +158,7 @@ func (e *Executor) revertRedeployedConfig(ctx context.Context, rec *record.Recor
 	}
 	err = configs.AwaitApplied(ctx, color, record.ConfigNames(rec.Facts.Config), nil, func(id sdk.Identity) bool { return ch.IsExpectedVersion(id.Service, color, id.Version) })
 	if wait, ok := errors.AsType[*store.WaitError](err); ok && wait.Cause == nil || errors.Is(err, appconfig.ErrNotApplied) {
-		return fmt.Errorf("%s: %w: %s cannot return to the old configuration: %w", record.Abort, record.ErrIllegal, color, err)
+		return textCannotRestoreConfig.NewError(record.Abort, record.ErrIllegal, message.Color(color), err)
 	}
 	return err
 }
@@ -170,7 +169,7 @@ func (e *Executor) finish(ctx context.Context, s *store.Store, rec *record.Recor
 	code := rec.Code.Of(rec.First()).Wants
 	for _, color := range sdk.Colors {
 		if code == record.NewCode && ch.StageOf(color) < sdk.Consuming {
-			return fmt.Errorf("%s has no share, so the release cannot end; after a false alarm, run \"bluegreen lift %s\" before retry", color, rec.Channel)
+			return textNoShareAtEnd.NewError(message.Color(color), rec.Channel)
 		}
 	}
 	if err := e.PublishOriginals(ctx, rec, code, sdk.Colors[:]...); err != nil {

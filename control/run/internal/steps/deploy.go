@@ -43,7 +43,7 @@ var textDeploymentFailed = message.Declare("reason.deployment", "deploy to %s: %
 func (e *Executor) deploy(ctx context.Context, s *store.Store, rec *record.Record, doc *sdk.Channel) error {
 	step := rec.Step()
 	if doc.Stage.Of(step.Color) != sdk.Out {
-		return fmt.Errorf("%s is %s: %w", step.Color, doc.Stage.Of(step.Color), store.ErrNotDrained)
+		return textAtStage.NewError(message.Color(step.Color), doc.Stage.Of(step.Color), store.ErrNotDrained)
 	}
 	if err := e.deployConfig(ctx, rec, doc); err != nil {
 		return err
@@ -271,7 +271,7 @@ func (p planDeployer) Deploy(ctx context.Context, d record.Deployment) error {
 	case plan.URL:
 		return asDeploymentError(ctx, postToURL(ctx, d, string(method)))
 	}
-	return errors.New("this runner does not support the deployment method of the plan")
+	return textUnsupportedMethod.NewError()
 }
 
 // deployGracePeriod is how long the processes of a command may take to exit after SIGTERM.
@@ -340,7 +340,7 @@ func CheckDeployment(ctx context.Context, d plan.Deploy) error {
 	case plan.URL:
 		u, err := url.Parse(string(method))
 		if err != nil {
-			return errors.New("deploy.url is not a valid URL")
+			return textInvalidDeployURL.NewError()
 		}
 		if proxy, _ := http.ProxyFromEnvironment(&http.Request{URL: u}); proxy != nil {
 			return nil // only the proxy knows whether the server is reachable

@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"github.com/bluegreen-go/bluegreen/control/gate"
+	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/control/internal/setup"
 	"github.com/bluegreen-go/bluegreen/control/notify"
 	"github.com/bluegreen-go/bluegreen/control/plan"
@@ -29,7 +30,7 @@ func (e *Executor) refuseUnfitHost(ctx context.Context, rec *record.Record) erro
 		s.Waivers = setup.Forced
 	}
 	if refusals := setup.Run(s, setup.Begin).With(setup.Refuse); len(refusals) > 0 {
-		return deploymentError{errors.New(refusals.String())}
+		return deploymentError{message.Error(refusals.Message(), nil)}
 	}
 	return nil
 }

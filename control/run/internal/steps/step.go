@@ -3,7 +3,6 @@ package steps
 import (
 	"context"
 	"errors"
-	"fmt"
 
 	"github.com/bluegreen-go/bluegreen/control/internal/difference"
 	"github.com/bluegreen-go/bluegreen/control/internal/message"
@@ -18,7 +17,7 @@ import (
 var textChangedByHand = message.Declare("reason.by-hand", "%s changed the channel manually, to revision %d (%s)")
 
 // errByHand marks an error with that text.
-var errByHand = errors.New("changed the channel manually")
+var errByHand = message.Declare("step.manual-change", "changed the channel manually").NewError()
 
 // loadUnchangedChannel returns the rules, or an error if an operator has changed them in the present state.
 func (e *Executor) loadUnchangedChannel(ctx context.Context, rec *record.Record) (*sdk.Channel, error) {
@@ -75,7 +74,7 @@ func (e *Executor) publishAddedShare(ctx context.Context, rec *record.Record) er
 	case err != nil:
 		return err
 	case ch.Release.ByHand && mode.SuspendsStep():
-		return fmt.Errorf("%s has changed the channel manually", ch.Publish.By)
+		return textManualChangeBy.NewError(ch.Publish.By)
 	case mode == response.Sparing && share.Of(rec.SparedColor()) == 0: // its messages and jobs move too, and it can be restarted
 		_, err = s.Abort(ctx, rec.Channel, rec.SparedColor(), false)
 		return err

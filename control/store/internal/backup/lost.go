@@ -2,16 +2,16 @@ package backup
 
 import (
 	"context"
-	"errors"
 	"fmt"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/control/internal/recovery"
 	"github.com/bluegreen-go/bluegreen/control/store/internal/storage"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 // ErrRevisionLost means that processes follow a newer revision of a document than the backend has.
-var ErrRevisionLost = errors.New("processes follow a revision that Nacos has lost")
+var ErrRevisionLost = message.Declare("backup.revision-lost", "processes follow a revision that Nacos has lost").NewError()
 
 // LostRevisionAdvice tells the operator how to resolve [ErrRevisionLost].
 const LostRevisionAdvice = "run bluegreen restore with the last backup; if there is no backup, run bluegreen repair CHANNEL to recover the rules from the running processes"
@@ -48,7 +48,7 @@ func CheckChannelNotLost(ctx context.Context, s *storage.Client, channel string)
 	id := sdk.ChannelDataID(channel)
 	reports, _ := s.Backend.Agents(ctx)
 	if lost, _ := findLostDocuments(ctx, s, reports, func(other string) bool { return other == id }); len(lost) > 0 {
-		return fmt.Errorf("%w: %s; %s", ErrRevisionLost, lost[id], LostRevisionAdvice)
+		return textLostRevision.NewError(ErrRevisionLost, lost[id], LostRevisionAdvice)
 	}
 	return nil
 }
@@ -60,5 +60,5 @@ func RefuseLostChannel(ctx context.Context, s *storage.Client, channel string) e
 	if recovery.CollectEvidence(reports).DocumentCopies[sdk.ChannelDataID(channel)] == "" {
 		return nil
 	}
-	return fmt.Errorf("channel %s: %w: processes still follow this channel; %s", channel, ErrRevisionLost, LostRevisionAdvice)
+	return textChannelLost.NewError(channel, ErrRevisionLost, LostRevisionAdvice)
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/control/internal/documents"
 	"github.com/bluegreen-go/bluegreen/control/internal/fleet"
+	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/control/store/internal/model"
 	"github.com/bluegreen-go/bluegreen/control/store/internal/storage"
 	"github.com/bluegreen-go/bluegreen/control/store/internal/transition"
@@ -19,7 +20,7 @@ import (
 func Repair(ctx context.Context, s *storage.Client, channel string) (model.Doc, error) {
 	entries, err := s.History(ctx, channel)
 	if err != nil {
-		s.Settings.Warn(channel, err.Error())
+		s.Settings.Warn(channel, message.OfError(err))
 	}
 	if err := recoverFromProcesses(ctx, s, channel, entries); err != nil {
 		return model.Doc{}, err
@@ -73,14 +74,14 @@ func HighestRevision(ctx context.Context, s *storage.Client, channel, text strin
 	top = max(top, ix.Channels[channel])
 	entries, err := s.History(ctx, channel)
 	if err != nil {
-		s.Settings.Warn(channel, err.Error())
+		s.Settings.Warn(channel, message.OfError(err))
 	}
 	for _, e := range entries {
 		top = max(top, e.Revision)
 	}
 	reports, err := s.Backend.Agents(ctx)
 	if err != nil {
-		s.Settings.Warn(channel, "agents: "+err.Error())
+		s.Settings.Warn(channel, message.Text("agents: "+err.Error()))
 	}
 	for i := range reports {
 		if c, ok := reports[i].Of(channel); ok {
@@ -103,9 +104,9 @@ func lastValidDocument(channel, text string, entries []documents.Entry) (*sdk.Ch
 		}
 	}
 	if errors.Is(err, sdk.ErrEmptyDocument) {
-		return nil, fmt.Errorf("channel %s: %w, and there is no history from which to restore it", channel, model.ErrNotFound)
+		return nil, textMissingWithoutHistory.NewError(channel, model.ErrNotFound)
 	}
-	return nil, fmt.Errorf("channel %s: the document is invalid, and there is no history to restore it from: %w", channel, err)
+	return nil, textInvalidWithoutHistory.NewError(channel, err)
 }
 
 // checkNoColorIsTakenOut returns an error if a colour is out in ch, but in according to the newest
@@ -120,8 +121,7 @@ func checkNoColorIsTakenOut(s *storage.Client, ch *sdk.Channel, entries []docume
 	}
 	for _, c := range sdk.Colors {
 		if fleet.IsColorServing(last, c) && !fleet.IsColorServing(ch, c) {
-			return model.NewRuleError(model.RuleS2, ch, "the stored revision %d would disable colour %s, which serves traffic in the newer revision %d by %s; restore the newer revision, or use --force",
-				ch.Revision, c, last.Revision, last.Publish.By)
+			return model.NewRuleError(model.RuleS2, ch, textWouldDisable.NewError(ch.Revision, message.Color(c), last.Revision, last.Publish.By))
 		}
 	}
 	return nil
@@ -131,7 +131,7 @@ func checkNoColorIsTakenOut(s *storage.Client, ch *sdk.Channel, entries []docume
 func repairIndex(ctx context.Context, s *storage.Client) error {
 	reports, err := s.Backend.Agents(ctx)
 	if err != nil {
-		s.Settings.Warn("index", "agents: "+err.Error())
+		s.Settings.Warn("index", message.Text("agents: "+err.Error()))
 	}
 	top := int64(0)
 	for i := range reports {

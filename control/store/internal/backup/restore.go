@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/internal/documents"
+	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/control/internal/recovery"
 	"github.com/bluegreen-go/bluegreen/control/store/internal/storage"
 	"github.com/bluegreen-go/bluegreen/internal/pause"
@@ -106,7 +107,7 @@ func awaitCopies(ctx context.Context, s *storage.Client, backup map[string]strin
 			return in, err
 		}
 		if isFirst {
-			s.Settings.Warn("restore", fmt.Sprintf("waiting up to %s for the processes to offer their copies of %s", copyTimeout, strings.Join(missing, ", ")))
+			s.Settings.Warn("restore", message.Text(fmt.Sprintf("waiting up to %s for the processes to offer their copies of %s", copyTimeout, strings.Join(missing, ", "))))
 		}
 		if !pause.For(ctx, copyPollInterval) {
 			return in, context.Cause(ctx)
@@ -164,7 +165,7 @@ func restoreIndex(ctx context.Context, s *storage.Client, text string, written m
 	maps.Copy(docs, written)
 	for _, name := range slices.Sorted(maps.Keys(newer.Channels)) {
 		if docs[sdk.ChannelDataID(name)] == "" {
-			s.Settings.Warn(name, "the rules of this channel are not in Nacos, in the backup or in any process; restore another backup, or create the channel again")
+			s.Settings.Warn(name, message.Text("the rules of this channel are not in Nacos, in the backup or in any process; restore another backup, or create the channel again"))
 		}
 	}
 	_, err = s.Documents().UpdateIndex(ctx, max(above, newer.Revision), func(ix *sdk.Index) (bool, error) {
@@ -236,7 +237,7 @@ func recoverFromProcesses(ctx context.Context, s *storage.Client, channel string
 	done, err := restoreDocuments(ctx, s, in)
 	for _, d := range done {
 		if d.Action == string(recovery.ActionFromProcesses) {
-			s.Settings.Warn(channel, d.DataID+" was lost and has been restored from the copy in a running process")
+			s.Settings.Warn(channel, message.Text(d.DataID+" was lost and has been restored from the copy in a running process"))
 		}
 	}
 	return err

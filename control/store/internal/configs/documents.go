@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/bluegreen-go/bluegreen/control/internal/documents"
+	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/control/store/internal/storage"
 	"github.com/bluegreen-go/bluegreen/internal/appconfig"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -30,14 +31,14 @@ func (c Client) IsForced() bool { return c.storage.Settings.Force }
 const copyType = "text"
 
 // ErrCopyLost means that a copy is missing or has other content.
-var ErrCopyLost = errors.New("the copy is missing or was edited; run bluegreen restore with the last backup")
+var ErrCopyLost = message.Declare("config.copy-lost", "the copy is missing or was edited; run bluegreen restore with the last backup").NewError()
 
 // group returns the group of a document, and a client that repeats requests to it during an outage.
 func (c Client) group(name appconfig.Name, documentType string) (appconfig.Group, documents.Client, error) {
 	docs := c.storage.Documents()
 	backend, ok := c.storage.Backend.(appconfig.Backend)
 	if !ok {
-		return nil, docs, errors.New("the backend has no configuration documents")
+		return nil, docs, textNoDocuments.NewError()
 	}
 	group, err := backend.ConfigGroup(name.Namespace, name.Group, documentType)
 	docs.Backend = group
@@ -51,7 +52,7 @@ func (c Client) Load(ctx context.Context, name appconfig.Name) (content string, 
 		content, err = docs.Load(ctx, name.DataID)
 	}
 	if err != nil {
-		return "", fmt.Errorf("cannot read document %s: %w", name, err)
+		return "", textCannotRead.NewError(name, err)
 	}
 	return content, nil
 }
@@ -63,7 +64,7 @@ func (c Client) Replace(ctx context.Context, name appconfig.Name, documentType, 
 		err = docs.Replace(ctx, name.DataID, content, old)
 	}
 	if err != nil {
-		return fmt.Errorf("cannot write document %s: %w", name, err)
+		return textCannotWrite.NewError(name, err)
 	}
 	return nil
 }
@@ -81,7 +82,7 @@ func (c Client) FindObstacle(ctx context.Context, name appconfig.Name, content s
 		return obstacle.Error()
 	}
 	if err != nil && ctx.Err() == nil {
-		c.storage.Settings.Warn(c.channel, fmt.Sprintf("cannot read %s through the HTTP port of Nacos, so a release may miss its beta and clear its description: %v", name, err))
+		c.storage.Settings.Warn(c.channel, textHTTPPortUnread.New(name, err))
 	}
 	return ""
 }
@@ -93,7 +94,7 @@ func (c Client) Rehearse(ctx context.Context, name appconfig.Name, documentType,
 		err = docs.Retry(ctx, name.DataID, func() error { return inspector.Rehearse(ctx, name.DataID, content) })
 	}
 	if err != nil {
-		return fmt.Errorf("cannot write document %s: %w", name, err)
+		return textCannotWrite.NewError(name, err)
 	}
 	return nil
 }
@@ -123,7 +124,7 @@ func (c Client) WriteCopy(ctx context.Context, name appconfig.Name, content stri
 	}
 	now, err := c.Load(ctx, name)
 	if err == nil && now != content && now != stored { // MySQL without its strict mode
-		err = fmt.Errorf("document %s: %w: the database of Nacos has changed the text; write characters such as emoji as escapes", name, sdk.ErrPermanent)
+		err = textTextChanged.NewError(name, sdk.ErrPermanent)
 	}
 	return true, err
 }
@@ -163,7 +164,7 @@ func (c Client) removeCopies(ctx context.Context, copies, keep []appconfig.Versi
 		if err == nil {
 			removed = append(removed, v)
 		} else if !errors.Is(err, sdk.ErrConflict) {
-			c.storage.Settings.Warn(c.channel, fmt.Sprintf("cannot delete the unused copy %s: %v", c.copyName(v), err))
+			c.storage.Settings.Warn(c.channel, textCopyNotDeleted.New(c.copyName(v), err))
 		}
 	}
 	return removed

@@ -36,7 +36,7 @@ func (c Client) editPins(ctx context.Context, change func(*appconfig.Pins)) erro
 			pins.Releases, pins.Colors = nil, map[string]appconfig.ColorPins{}
 		}
 		if newest := max(doc.Release.Fence, pins.Colors[sdk.Blue.String()].Fence, pins.Colors[sdk.Green.String()].Fence); newest > fence {
-			return "", fmt.Errorf("document %s: another process has fencing token %d, but this runner has the older token %d: %w", dataID, newest, fence, model.ErrFenced)
+			return "", textOlderToken.NewError(dataID, newest, fence, model.ErrFenced)
 		}
 		if doc.IsActive() {
 			pins.Releases = appendMissing(pins.Releases, doc.Release.ID)

@@ -3,7 +3,6 @@ package configs
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 
 	"gopkg.in/yaml.v3"
@@ -54,7 +53,7 @@ func (c Client) AwaitApplied(ctx context.Context, color sdk.Color, names, mustBe
 			}
 		}
 		if len(failed) > 0 {
-			stop(fmt.Errorf("%w: %s", appconfig.ErrNotApplied, fleet.Summarize(fleet.SortBlockers(failed))))
+			stop(textWithBlockers.NewError(appconfig.ErrNotApplied, fleet.DescribeAll(fleet.SortBlockers(failed))))
 		}
 		return fleet.SortBlockers(append(blockers, failed...))
 	})

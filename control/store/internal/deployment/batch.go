@@ -96,7 +96,7 @@ func NextBatch(ctx context.Context, s *storage.Client, channel string, color sdk
 	op = op.WithoutForce()
 	for _, svc := range n.Services {
 		if !op.Doc.Has(svc) {
-			return nil, model.NewRuleError(model.RuleStepOrder, op.Doc.Channel, "service %s is not in the channel (%s)", svc, strings.Join(op.Doc.Services, ", "))
+			return nil, model.NewRuleError(model.RuleStepOrder, op.Doc.Channel, textForeignService.NewError(svc, strings.Join(op.Doc.Services, ", ")))
 		}
 	}
 	cert, err := drain.ValidCertificate(ctx, op.Storage, channel, color)
@@ -104,9 +104,9 @@ func NextBatch(ctx context.Context, s *storage.Client, channel string, color sdk
 	case err != nil:
 		return nil, err
 	case cert == nil:
-		return nil, fmt.Errorf("channel %s: colour %s is %s: %w", channel, color, drain.DescribeStage(op.Doc, color), model.ErrNotDrained)
+		return nil, textNotDeployable.NewError(channel, message.Color(color), drain.DescribeStage(op.Doc, color), model.ErrNotDrained)
 	case !cert.Drained:
-		return nil, fmt.Errorf("channel %s: the drain certificate of colour %s was issued with --force: %w", channel, color, model.ErrNotDrained)
+		return nil, textForcedCertificate.NewError(channel, message.Color(color), model.ErrNotDrained)
 	}
 	recertified, isFirst := false, false
 	switch a := n.After; {
@@ -116,7 +116,7 @@ func NextBatch(ctx context.Context, s *storage.Client, channel string, color sdk
 	case a.Certificate == nil || a.Certificate.Out == cert.Out:
 		recertified = a.Anew
 	case n.Version == "":
-		return nil, model.NewRuleError(model.RuleStepOrder, op.Doc.Channel, "colour %s has a new drain certificate since the last batch; specify the version of the new code, so that restarted processes can be recognized", color)
+		return nil, model.NewRuleError(model.RuleStepOrder, op.Doc.Channel, textNewCertificate.NewError(message.Color(color)))
 	default:
 		n.After, recertified = nil, true
 	}
@@ -188,7 +188,7 @@ func (s *batchSearch) checkCertificate(present []*fleet.Member) {
 	}
 	s.blockers = drain.RevocationReasons(s.cert, s.op.Doc.Channel, reports)
 	if slices.ContainsFunc(s.blockers, func(b fleet.Blocker) bool { return b.Kind == certificate.KindStarted }) {
-		s.fatalErr = fmt.Errorf("channel %s: %s: %w: %s", s.op.Doc.Name, s.cert.Color, model.ErrRevoked, fleet.Summarize(s.blockers))
+		s.fatalErr = model.NewRevokedError(s.op.Doc.Name, s.cert.Color, s.blockers)
 	}
 }
 
@@ -228,7 +228,7 @@ func (s *batchSearch) selectProcesses(svc string, of []*fleet.Member) (chosen []
 		case batch.Few:
 			short := fleet.NewBlocker(service, fleet.KindShort, msgNoProcessToRestart.New(len(of), s.Alive))
 			s.blockers = append(s.blockers, short)
-			s.fatalErr = model.NewRuleError(model.RuleStepOrder, s.op.Doc.Channel, "%s", short)
+			s.fatalErr = model.NewRuleError(model.RuleStepOrder, s.op.Doc.Channel, message.Error(fleet.Describe(short), nil))
 		}
 	}
 	s.nextBatch.Services[svc] = a.Last

@@ -72,7 +72,7 @@ func Wait(ctx context.Context, s *storage.Client, channel string, color sdk.Colo
 		return op.Doc, err
 	}
 	for _, text := range w.warnings {
-		op.Warn(text)
+		op.Warn(message.Text(text))
 	}
 	return op.Doc, nil
 }

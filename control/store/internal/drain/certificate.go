@@ -12,6 +12,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/internal/certificate"
 	"github.com/bluegreen-go/bluegreen/control/internal/documents"
 	"github.com/bluegreen-go/bluegreen/control/internal/fleet"
+	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/control/store/internal/model"
 	"github.com/bluegreen-go/bluegreen/control/store/internal/storage"
 	"github.com/bluegreen-go/bluegreen/internal/catalog"
@@ -53,7 +54,7 @@ func saveCertificate(ctx context.Context, s *storage.Client, c *model.Certificat
 		err = s.Documents().Edit(ctx, certificateID(c.Channel, c.Color), func(string) (string, error) { return string(text), nil })
 	}
 	if err != nil {
-		return fmt.Errorf("failed to store the drain certificate of %s/%s: %w; check that Nacos is reachable and accepts writes, then run the command again", c.Channel, c.Color, err)
+		return textCertificateUnwritten.NewError(c.Channel, c.Color, err)
 	}
 	return nil
 }
@@ -93,11 +94,11 @@ func CheckCertificate(ctx context.Context, s *storage.Client, doc model.Doc, col
 		c.Revoked = &model.Revocation{At: time.Now().UTC().Truncate(time.Millisecond), Why: why}
 		c.Drained = false
 		if err := saveCertificate(ctx, s, c); err != nil {
-			s.Settings.Warn(doc.Name, err.Error())
+			s.Settings.Warn(doc.Name, message.OfError(err))
 		}
 		s.Settings.Emit(model.Revoked{Certificate: c})
 	}
-	return c, fmt.Errorf("channel %s: %s: %w: %s", doc.Name, color, model.ErrRevoked, fleet.Summarize(c.Revoked.Why))
+	return c, model.NewRevokedError(doc.Name, color, c.Revoked.Why)
 }
 
 // LastCertificate reads the last certificate of a colour, valid or not.
@@ -115,7 +116,7 @@ func LastCertificate(ctx context.Context, s *storage.Client, channel string, col
 		err = json.Unmarshal(content, &stored)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("invalid drain certificate of %s/%s: %w", channel, color, err)
+		return nil, textInvalidCertificate.NewError(channel, color, err)
 	}
 	return stored.certificate(), nil
 }

@@ -2,7 +2,6 @@ package drain
 
 import (
 	"context"
-	"fmt"
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/internal/certificate"
@@ -36,7 +35,7 @@ func Certify(ctx context.Context, s *storage.Client, channel string, color sdk.C
 func (d *Drain) Certify(ctx context.Context) (*model.Certificate, error) {
 	op, color := d.op, d.color
 	if op.Doc.Stage.Of(color) != sdk.Out {
-		return nil, fmt.Errorf("channel %s: colour %s is %s: %w", op.Doc.Name, color, op.Doc.Stage.Of(color), model.ErrNotDrained)
+		return nil, textNotDeployable.NewError(op.Doc.Name, message.Color(color), op.Doc.Stage.Of(color), model.ErrNotDrained)
 	}
 	if op.Doc.IsWithdrawn(color) {
 		return d.FinishWithdrawal(ctx)
@@ -173,7 +172,7 @@ func (d *Drain) issueCertificate(ctx context.Context, out int64, quiet time.Dura
 		if ctx.Err() != nil {
 			return nil, context.Cause(ctx)
 		}
-		op.Warn("failed to read the process count from the previous drain certificate of " + color.String() + ": " + err.Error())
+		op.Warn(textCountUnread.New(message.Color(color), err))
 	}
 	if err := saveCertificate(ctx, op.Storage, c); err != nil {
 		return nil, err

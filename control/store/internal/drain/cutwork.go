@@ -2,12 +2,12 @@ package drain
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"slices"
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/internal/fleet"
+	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/control/internal/roster"
 	"github.com/bluegreen-go/bluegreen/internal/cutwork"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -27,8 +27,7 @@ func (d *Drain) warnOfCutWork() {
 	})
 	for _, worker := range slices.Sorted(maps.Keys(byWorker)) {
 		cut := byWorker[worker]
-		d.op.Warn(fmt.Sprintf("%s on %s has cancelled running items %v after it had to stop (items: %d): %s",
-			worker, d.color, cut.After.Round(time.Second), cut.Items, cutwork.Remedy))
+		d.op.Warn(textCutWork.New(worker, message.Color(d.color), cut.After.Round(time.Second), cut.Items, cutwork.Remedy))
 	}
 }
 

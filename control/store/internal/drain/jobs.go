@@ -3,7 +3,6 @@ package drain
 import (
 	"context"
 	"errors"
-	"fmt"
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/internal/certificate"
@@ -35,7 +34,7 @@ func (d *Drain) awaitRunningJobs(ctx context.Context) error {
 		}
 		if !hasWarned && time.Since(began) >= op.Settings.Timeout {
 			hasWarned = true
-			op.Warn(fmt.Sprintf("the drain waits until these job runs end: %s; to cancel them, run: bluegreen abort %s %s", fleet.Summarize(running), op.Doc.Name, d.color))
+			op.Warn(textWaitsForJobs.New(fleet.DescribeAll(running), op.Doc.Name, d.color))
 		}
 		if err := op.RequestNewReports(ctx, "fresh counters of "+d.color.String()); err != nil {
 			return err

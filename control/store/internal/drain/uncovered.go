@@ -100,7 +100,7 @@ func describeConsumersWithoutSDK(ctx context.Context, op *operation.Operation, h
 	}
 	for _, text := range all {
 		if ctx.Err() == nil { // an interrupted drain has no certificate
-			op.Warn("not covered by the drain certificate: " + text)
+			op.Warn(textUncovered.New(text))
 		}
 	}
 	groups = fleet.GroupsOf(consumers)

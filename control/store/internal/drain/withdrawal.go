@@ -65,7 +65,7 @@ func (d *Drain) AwaitWithdrawalInForce(ctx context.Context) error {
 		}
 	}
 	if len(w.openWork) > 0 {
-		op.Warn("these processes have not confirmed the stop, and may still do work: " + fleet.Summarize(w.openWork))
+		op.Warn(textStopUnconfirmed.New(fleet.DescribeAll(w.openWork)))
 	}
 	return nil
 }
@@ -123,7 +123,7 @@ func (w *withdrawal) takeOutByDeadline(ctx context.Context) error {
 		return err
 	}
 	if w.abandon(w.openWork); len(w.openWork) > 0 {
-		op.Warn(fmt.Sprintf("colour %s still has work at its deadline; handlers and job runs are cancelled, and in-flight requests continue as cross-colour calls", w.color))
+		op.Warn(textWorkAtDeadline.New(message.Color(w.color)))
 	}
 	for attempt := 1; op.Doc.Stage.Of(w.color) != sdk.Out; attempt++ {
 		err := w.takeOutWhenOtherColorServes(ctx)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/internal/fleet"
+	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/control/store/internal/backup"
 	"github.com/bluegreen-go/bluegreen/control/store/internal/model"
 	"github.com/bluegreen-go/bluegreen/control/store/internal/storage"
@@ -65,10 +66,10 @@ func Configure(ctx context.Context, s *storage.Client, channel string, to Basics
 		return doc, err
 	}
 	if doc.IsActive() {
-		return doc, model.NewRuleError(model.RuleStepOrder, doc.Channel, "a release is running in this channel; finish it first")
+		return doc, model.NewRuleError(model.RuleStepOrder, doc.Channel, textReleaseRunning.NewError())
 	}
 	if len(doc.Services) == 0 {
-		return doc, fmt.Errorf("channel %s was deleted: %w", channel, model.ErrNotFound)
+		return doc, textChannelDeleted.NewError(channel, model.ErrNotFound)
 	}
 	next := transition.NextRevision(doc.Channel)
 	if len(to.Services) > 0 {
@@ -99,10 +100,10 @@ func Delete(ctx context.Context, s *storage.Client, channel string) error {
 		return err
 	}
 	if doc.IsActive() {
-		return model.NewRuleError(model.RuleStepOrder, doc.Channel, "a release is running in this channel; finish it first")
+		return model.NewRuleError(model.RuleStepOrder, doc.Channel, textReleaseRunning.NewError())
 	}
 	if doc.Java != nil && s.Settings.UseDubboRules == nil {
-		return model.NewRuleError(model.RuleStepOrder, doc.Channel, "routing rules for Java services still refer to this channel; first run: bluegreen registry java %s --remove", channel)
+		return model.NewRuleError(model.RuleStepOrder, doc.Channel, textJavaRulesRemain.NewError(channel))
 	}
 	if err := s.RemoveJavaRules(ctx, doc.Channel); err != nil { // first, so that a repeated call still finds the applications
 		return fmt.Errorf("channel %s: %w", channel, err)
@@ -131,7 +132,7 @@ func warnAboutAbsentServices(ctx context.Context, s *storage.Client, doc model.D
 	reports, err := s.Backend.Agents(ctx)
 	if err != nil {
 		if ctx.Err() == nil {
-			s.Settings.Warn(doc.Name, "cannot check whether the channel's services have processes: "+err.Error())
+			s.Settings.Warn(doc.Name, textProcessesUnchecked.New(err))
 		}
 		return
 	}
@@ -139,7 +140,7 @@ func warnAboutAbsentServices(ctx context.Context, s *storage.Client, doc model.D
 		return
 	}
 	for _, line := range fleet.DescribeAbsentServices(doc.Channel, reports) {
-		s.Settings.Warn(doc.Name, line)
+		s.Settings.Warn(doc.Name, message.Text(line))
 	}
 }
 
@@ -147,7 +148,7 @@ func warnAboutAbsentServices(ctx context.Context, s *storage.Client, doc model.D
 // processes.
 func SetJitter(ctx context.Context, s *storage.Client, limit time.Duration) error {
 	if limit < 0 {
-		return fmt.Errorf("jitter %s is negative; use 0 or more", limit)
+		return textNegativeJitter.NewError(limit)
 	}
 	_, err := s.Documents().UpdateIndex(ctx, 0, func(ix *sdk.Index) (bool, error) {
 		d := sdk.Duration(limit)

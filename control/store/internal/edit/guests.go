@@ -59,7 +59,7 @@ func RemoveGuest(ctx context.Context, s *storage.Client, channel, name string) (
 	}
 	is := func(g sdk.Guest) bool { return g.Name == name }
 	if op.Doc.Passes == nil || !slices.ContainsFunc(op.Doc.Passes.Guests, is) {
-		return op.Doc, model.NewRuleError(model.RuleStepOrder, op.Doc.Channel, "guest %s has no access pass for this channel", name)
+		return op.Doc, model.NewRuleError(model.RuleStepOrder, op.Doc.Channel, textNoPass.NewError(name))
 	}
 	next, err := transition.ValidateDocument(transition.RemoveGuests(op.Doc.Channel, is))
 	if err != nil {

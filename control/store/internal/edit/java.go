@@ -3,12 +3,12 @@ package edit
 import (
 	"context"
 	"errors"
-	"fmt"
 	"reflect"
 	"slices"
 	"strings"
 
 	"github.com/bluegreen-go/bluegreen/control/internal/fleet"
+	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/control/store/internal/model"
 	"github.com/bluegreen-go/bluegreen/control/store/internal/operation"
 	"github.com/bluegreen-go/bluegreen/control/store/internal/settings"
@@ -27,7 +27,7 @@ func SetJavaRouting(ctx context.Context, s *storage.Client, channel string, appl
 		return model.Doc{}, err
 	}
 	if len(op.Doc.Services) == 0 {
-		return op.Doc, fmt.Errorf("channel %s was deleted: %w", channel, model.ErrNotFound)
+		return op.Doc, textChannelDeleted.NewError(channel, model.ErrNotFound)
 	}
 	next := transition.NextRevision(op.Doc.Channel)
 	next.Java = nil
@@ -43,15 +43,15 @@ func SetJavaRouting(ctx context.Context, s *storage.Client, channel string, appl
 	}
 	old, unknown := s.CheckDubboVersions(ctx, applications)
 	if len(old) > 0 {
-		return op.Doc, model.NewRuleError(model.RuleStepOrder, op.Doc.Channel, "%s", fleet.DescribeOldDubbo(old))
+		return op.Doc, model.NewRuleError(model.RuleStepOrder, op.Doc.Channel, message.Error(fleet.DescribeOldDubbo(old), nil))
 	}
 	if len(unknown) > 0 {
-		op.Warn("the registry shows no version of Dubbo for " + strings.Join(unknown, ", ") + "; check that it is 3.2 or later, because older ones ignore the rule")
+		op.Warn(textDubboVersionUnknown.New(strings.Join(unknown, ", ")))
 	}
 	// The rules come first. Then a repeated call still finds the applications to remove in the document.
 	for _, e := range edits {
 		if err := javarule.Replace(ctx, rules, e.dataID, e.newText, e.oldText); err != nil {
-			return op.Doc, fmt.Errorf("channel %s: rule %s: %w", channel, e.dataID, err)
+			return op.Doc, textInChannelRule.NewError(channel, e.dataID, err)
 		}
 	}
 	if !reflect.DeepEqual(next.Java, op.Doc.Java) {
@@ -84,22 +84,21 @@ func planRuleEdits(ctx context.Context, op *operation.Operation, wanted []string
 			services = op.Doc.Services
 		}
 		if _, err := javarule.Edit("", application, op.Doc.Name, services); err != nil { // before Nacos gets the name
-			return nil, model.NewRuleError(model.RuleStepOrder, op.Doc.Channel, "%v", err)
+			return nil, model.NewRuleError(model.RuleStepOrder, op.Doc.Channel, err)
 		}
 		dataID := javarule.DataID(application)
 		old, err := rules.Load(ctx, dataID)
 		if err != nil {
-			return nil, fmt.Errorf("channel %s: rule %s: %w", op.Doc.Name, dataID, err)
+			return nil, textInChannelRule.NewError(op.Doc.Name, dataID, err)
 		}
 		next, err := javarule.Edit(old, application, op.Doc.Name, services)
 		switch {
 		case errors.Is(err, javarule.ErrForeign) && services == nil:
-			op.Warn(fmt.Sprintf("rule %s in group %s was not changed: %v", dataID, javarule.Group, err))
+			op.Warn(textRuleUnchanged.New(dataID, javarule.Group, err))
 		case err != nil:
-			return nil, model.NewRuleError(model.RuleStepOrder, op.Doc.Channel, "rule %s in group %s: %v; move its conditions to the rules of the called interfaces, then delete the rule",
-				dataID, javarule.Group, err)
+			return nil, model.NewRuleError(model.RuleStepOrder, op.Doc.Channel, textForeignRule.NewError(dataID, javarule.Group, err))
 		case old == "" && services == nil:
-			op.Warn("routing rule " + dataID + " does not exist; if the rule is in another namespace, delete it there")
+			op.Warn(textRuleMissing.New(dataID))
 		case next != old:
 			edits = append(edits, ruleEdit{dataID, old, next})
 		}

@@ -5,7 +5,6 @@ package hooks
 import (
 	"context"
 	"errors"
-	"fmt"
 
 	"github.com/bluegreen-go/bluegreen/control/internal/documents"
 	"github.com/bluegreen-go/bluegreen/control/store/internal/model"
@@ -45,7 +44,7 @@ func (s Runner) AfterPublish(ctx context.Context, p model.Published, hasChanged 
 		return // Sync has set a newer split
 	}
 	for _, err := range s.callAllHooks(ctx, p) {
-		s.Settings.Warn(p.Channel, fmt.Sprintf("the hook after revision %d failed; the revision stays published: %v", p.Revision, err))
+		s.Settings.Warn(p.Channel, textHookFailed.New(p.Revision, err))
 	}
 }
 
@@ -63,7 +62,7 @@ func (s Runner) callAllHooks(ctx context.Context, p model.Published) (errs []err
 	}
 	s.State.lastApplied[p.Channel] = p
 	if err := s.saveRecord(ctx, p); err != nil {
-		s.Settings.Warn(p.Channel, "the hook succeeded, but its result could not be stored in Nacos: "+err.Error())
+		s.Settings.Warn(p.Channel, textResultUnwritten.New(err))
 	}
 	return nil
 }
@@ -79,7 +78,7 @@ func callWithRecover(ctx context.Context, h settings.Hook, p model.Published) (e
 	defer cancel()
 	defer func() {
 		if x := recover(); x != nil {
-			err = fmt.Errorf("panic: %v", x)
+			err = textPanic.NewError(x)
 		}
 	}()
 	return h.Call(ctx, p)

@@ -3,11 +3,11 @@ package hooks
 import (
 	"context"
 	"errors"
-	"fmt"
 	"time"
 
 	"gopkg.in/yaml.v3"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/control/store/internal/model"
 	"github.com/bluegreen-go/bluegreen/internal/catalog"
 	"github.com/bluegreen-go/bluegreen/internal/pause"
@@ -42,7 +42,7 @@ func parseRecord(text string) *proxyRecord {
 }
 
 // ErrProxyOutdated means that a hook has set a split for the channel before, but not the present one.
-var ErrProxyOutdated = errors.New("the proxy does not follow the share")
+var ErrProxyOutdated = message.Declare("hook.proxy-outdated", "the proxy does not follow the share").NewError()
 
 // saveRecord stores the split that the hooks have set.
 func (s Runner) saveRecord(ctx context.Context, p model.Published) error {
@@ -63,8 +63,7 @@ func (s Runner) checkRecord(ctx context.Context, p model.Published) error {
 	if h.State == "" || h.matches(p) || h.Revision > p.Revision {
 		return nil
 	}
-	return fmt.Errorf("%w: %s set the proxy to %d:%d at revision %d, but revision %d has share %d:%d and state %s",
-		ErrProxyOutdated, h.Publish.By, h.Share.Blue, h.Share.Green, h.Revision, p.Revision, p.Share.Blue, p.Share.Green, p.State)
+	return textProxyDiffers.NewError(ErrProxyOutdated, h.Publish.By, h.Share.Blue, h.Share.Green, h.Revision, p.Revision, p.Share.Blue, p.Share.Green, p.State)
 }
 
 // otherProcessHookTimeout is how long a publish without a hook waits for the hook of another process.
@@ -79,7 +78,7 @@ func (s Runner) awaitHookOfOtherProcess(ctx context.Context, p model.Published) 
 			return
 		}
 		if time.Since(began) >= min(otherProcessHookTimeout, s.Settings.Timeout) || !pause.For(ctx, s.Settings.PollInterval) {
-			s.Settings.Warn(p.Channel, err.Error()+"; "+OutdatedProxyAdvice(p.Channel))
+			s.Settings.Warn(p.Channel, message.Join(message.OfError(err), message.Text(OutdatedProxyAdvice(p.Channel))))
 			return
 		}
 	}

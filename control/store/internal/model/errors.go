@@ -1,7 +1,6 @@
 package model
 
 import (
-	"errors"
 	"fmt"
 	"time"
 
@@ -14,16 +13,16 @@ import (
 
 // Errors for use with errors.Is.
 var (
-	ErrNotFound = errors.New("no such channel")
-	ErrExists   = errors.New("the channel already exists")
+	ErrNotFound = message.Declare("store.no-channel", "no such channel").NewError()
+	ErrExists   = message.Declare("store.channel-exists", "the channel already exists").NewError()
 	// ErrRevoked means that the certificate is not valid any more.
-	ErrRevoked = errors.New("the drain certificate is revoked")
+	ErrRevoked = message.Declare("store.certificate-revoked", "the drain certificate is revoked").NewError()
 	// ErrFenced is returned to a release runner after a newer runner, or an operator, has
 	// published.
-	ErrFenced = errors.New("a newer runner or an operator controls the release")
+	ErrFenced = message.Declare("store.fenced", "a newer runner or an operator controls the release").NewError()
 	// ErrNotDrained means that a colour has no certificate, or cannot get one because it is not
 	// out.
-	ErrNotDrained = errors.New("the colour is not drained")
+	ErrNotDrained = message.Declare("store.not-drained", "the colour is not drained").NewError()
 )
 
 // Rule names the rule that forbids a step.
@@ -43,14 +42,25 @@ type RuleError struct {
 	Rule    Rule
 	Channel string
 	Detail  string
+
+	detail error // Detail with its codes
 }
 
 // Error returns the channel and the reason.
 func (e *RuleError) Error() string { return fmt.Sprintf("channel %s: %s", e.Channel, e.Detail) }
 
-// NewRuleError returns a [*RuleError] with a formatted detail.
-func NewRuleError(rule Rule, ch *sdk.Channel, format string, args ...any) error {
-	return &RuleError{Rule: rule, Channel: ch.Name, Detail: fmt.Sprintf(format, args...)}
+// Message returns the text of the error in the form that the panel translates.
+func (e *RuleError) Message() message.Message {
+	detail := message.Text(e.Detail)
+	if e.detail != nil {
+		detail = message.OfError(e.detail).OrText(e.Detail)
+	}
+	return textRefused.New(e.Channel, detail)
+}
+
+// NewRuleError returns a [*RuleError] with the text of detail. It does not wrap detail.
+func NewRuleError(rule Rule, ch *sdk.Channel, detail error) error {
+	return &RuleError{Rule: rule, Channel: ch.Name, Detail: detail.Error(), detail: detail}
 }
 
 // WaitError reports a wait that ended without success, and lists the blockers.
@@ -109,14 +119,19 @@ func (e *NotDrainedError) Error() string {
 // Unwrap returns [ErrNotDrained].
 func (e *NotDrainedError) Unwrap() error { return ErrNotDrained }
 
+// NewRevokedError returns an error that wraps [ErrRevoked], with the work that has revoked the certificate.
+func NewRevokedError(channel string, color sdk.Color, why []fleet.Blocker) error {
+	return textRevokedByWork.NewError(channel, message.Color(color), ErrRevoked, fleet.DescribeAll(why))
+}
+
 // NewRefusal returns a [*RuleError] with the findings that refuse a step, or nil if there are none.
 func NewRefusal(ch *sdk.Channel, found setup.Findings) error {
 	switch refusals := found.With(setup.Refuse); {
 	case len(refusals) == 0:
 		return nil
 	case refusals.AreCausedBy(setup.OtherRelease):
-		return NewRuleError(RuleS3, ch, "%s", refusals)
+		return NewRuleError(RuleS3, ch, message.Error(refusals.Message(), nil))
 	default:
-		return NewRuleError(RuleStepOrder, ch, "%s", refusals)
+		return NewRuleError(RuleStepOrder, ch, message.Error(refusals.Message(), nil))
 	}
 }

@@ -107,6 +107,13 @@ type Revoked struct {
 type Warned struct {
 	Channel string `json:"channel"`
 	Text    string `json:"text"`
+
+	text message.Message // Text with its codes
+}
+
+// NewWarning returns the event for a warning.
+func NewWarning(channel string, text message.Message) Warned {
+	return Warned{Channel: channel, Text: text.String(), text: text}
 }
 
 // Compared reports how a colour that comes in differs from the other one.
@@ -163,12 +170,7 @@ func (e Progress) String() string {
 }
 
 // String implements [fmt.Stringer].
-func (e Passed) String() string {
-	if len(e.Forced) > 0 {
-		return fmt.Sprintf("%s: FORCED to stop waiting for %s at revision %d: %s", e.Channel, e.What, e.Revision, fleet.Summarize(e.Forced))
-	}
-	return fmt.Sprintf("%s: %s at revision %d (%d processes, %s)", e.Channel, e.What, e.Revision, e.Processes, e.Took.Round(time.Millisecond))
-}
+func (e Passed) String() string { return e.Message().String() }
 
 // String implements [fmt.Stringer].
 func (e Settling) String() string {
@@ -195,17 +197,10 @@ func (e Certified) String() string {
 }
 
 // String implements [fmt.Stringer].
-func (e Revoked) String() string {
-	return fmt.Sprintf("%s: ALARM: the drain certificate of %s is revoked: %s", e.Certificate.Channel, e.Certificate.Color, fleet.Summarize(e.Certificate.Revoked.Why))
-}
+func (e Revoked) String() string { return e.Message().String() }
 
 // String implements [fmt.Stringer].
-func (e Warned) String() string {
-	if e.Channel == "" { // the warning is about another document
-		return "warning: " + e.Text
-	}
-	return fmt.Sprintf("%s: warning: %s", e.Channel, e.Text)
-}
+func (e Warned) String() string { return e.Message().String() }
 
 // String implements [fmt.Stringer]. It returns one line for each difference, below a heading.
 func (e Compared) String() string {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/control/internal/difference"
 	"github.com/bluegreen-go/bluegreen/control/internal/fleet"
+	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/control/internal/roster"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -111,7 +112,7 @@ func (op *Operation) refreshInventory(ctx context.Context) []fleet.Blocker {
 // SaveRoster stores the roster. An error must stop only the start of a release and
 // store.Store.DeclareDead; other operations call TrySaveRoster.
 func (op *Operation) SaveRoster(ctx context.Context, now bool) error {
-	return op.Roster.Save(ctx, op.Storage.Documents(), op.Doc.Channel, now, op.Warn)
+	return op.Roster.Save(ctx, op.Storage.Documents(), op.Doc.Channel, now, func(text string) { op.Warn(message.Text(text)) })
 }
 
 // TrySaveRoster stores the roster like SaveRoster, but emits an event instead of returning an
@@ -119,7 +120,7 @@ func (op *Operation) SaveRoster(ctx context.Context, now bool) error {
 func (op *Operation) TrySaveRoster(ctx context.Context, now bool) {
 	err := op.SaveRoster(ctx, now)
 	if warned := op.Roster.HasSaveFailed.Swap(err != nil); err != nil && !warned && ctx.Err() == nil {
-		op.Warn(err.Error())
+		op.Warn(message.OfError(err))
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/control/internal/reporting"
 	"github.com/bluegreen-go/bluegreen/control/internal/roster"
 	"github.com/bluegreen-go/bluegreen/control/store/internal/model"
@@ -62,7 +63,7 @@ func Load(ctx context.Context, s *storage.Client, channel string) (*Operation, e
 	shared := s.SharedRoster(channel)
 	stored, err := roster.Load(ctx, s.Documents(), doc.Channel)
 	if err != nil && ctx.Err() == nil {
-		s.Settings.Warn(channel, err.Error()) // an abort must continue without the stored roster, too
+		s.Settings.Warn(channel, message.OfError(err)) // an abort must continue without the stored roster, too
 	}
 	shared.WithLock(func(r *roster.Roster) { r.MergeStored(stored) })
 	return &Operation{Storage: s, Settings: s.Settings, Doc: doc, Roster: shared, Scope: reporting.ScopeOf(doc.Channel), isRosterIncomplete: stored != nil && stored.Unkept > 0}, nil
@@ -72,7 +73,7 @@ func Load(ctx context.Context, s *storage.Client, channel string) (*Operation, e
 func (op *Operation) RecordRevision(ctx context.Context) {
 	var err error
 	if op.Doc.Index, err = op.Storage.Documents().RecordRevision(ctx, op.Doc.Name, op.Doc.Revision); err != nil && ctx.Err() == nil {
-		op.Warn(err.Error()) // an abort must continue without the index
+		op.Warn(message.OfError(err)) // an abort must continue without the index
 	}
 }
 
@@ -97,9 +98,9 @@ func (op *Operation) RequiredProcesses(service string, color sdk.Color) int {
 }
 
 // RefuseOrWarn returns the text as an error, or emits it as a warning if the operator allows it.
-func (op *Operation) RefuseOrWarn(allowed bool, rule model.Rule, text string) error {
+func (op *Operation) RefuseOrWarn(allowed bool, rule model.Rule, text message.Message) error {
 	if !allowed {
-		return model.NewRuleError(rule, op.Doc.Channel, "%s", text)
+		return model.NewRuleError(rule, op.Doc.Channel, message.Error(text, nil))
 	}
 	op.Warn(text)
 	return nil
@@ -116,4 +117,4 @@ func (op *Operation) WithoutForce() *Operation {
 }
 
 // Warn emits a warning about the channel.
-func (op *Operation) Warn(text string) { op.Settings.Warn(op.Doc.Name, text) }
+func (op *Operation) Warn(text message.Message) { op.Settings.Warn(op.Doc.Name, text) }

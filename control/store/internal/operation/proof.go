@@ -6,6 +6,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/control/internal/documents"
 	"github.com/bluegreen-go/bluegreen/control/internal/fleet"
+	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/control/internal/roster"
 	"github.com/bluegreen-go/bluegreen/control/store/internal/model"
 	"github.com/bluegreen-go/bluegreen/control/store/internal/transition"
@@ -28,7 +29,7 @@ func (op *Operation) collectProof(ctx context.Context, next *sdk.Channel) (p tra
 		}
 		if entries == nil {
 			if entries, err = op.Storage.History(ctx, op.Doc.Name); err != nil && ctx.Err() == nil {
-				op.Warn(err.Error())
+				op.Warn(message.OfError(err))
 			}
 		}
 		p.Serving = p.Serving.With(c.Other(), op.provenServingRevision(entries, c.Other()))

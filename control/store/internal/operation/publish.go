@@ -2,7 +2,6 @@ package operation
 
 import (
 	"context"
-	"fmt"
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/store/internal/model"
@@ -56,8 +55,7 @@ func (op *Operation) setFence(next *sdk.Channel) error {
 	case op.Settings.Fence == 0 && now > 0:
 		next.Release.Fence, next.Release.ByHand = now+1, true
 	case now > op.Settings.Fence:
-		return fmt.Errorf("channel %s: revision %d by %s has fencing token %d, but this runner has the older token %d: %w",
-			op.Doc.Name, op.Doc.Revision, op.Doc.Publish.By, now, op.Settings.Fence, model.ErrFenced)
+		return textOlderToken.NewError(op.Doc.Name, op.Doc.Revision, op.Doc.Publish.By, now, op.Settings.Fence, model.ErrFenced)
 	default:
 		next.Release.Fence, next.Release.ByHand = op.Settings.Fence, false
 	}

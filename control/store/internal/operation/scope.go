@@ -28,7 +28,7 @@ func (op *Operation) FindCallers(ctx context.Context) {
 	unreadable := reportread.Services(err)
 	op.Scope = reporting.FindScope(op.Settings.ExtendServices(slices.Clone(op.Doc.Services)), candidates, unreadable, reports)
 	if ignored := slices.DeleteFunc(unreadable, op.Scope.Includes); len(ignored) > 0 {
-		op.Warn("the reports of " + strings.Join(ignored, ", ") + " are unreadable; these services belong to other channels, so the release does not wait for them")
+		op.Warn(textForeignReportsUnreadable.New(strings.Join(ignored, ", ")))
 	}
 	// The release does not wait for these reports, so the next publish may come before they are all written.
 	op.Scope.Jitter = sdk.Duration(jitter.Advise(op.Scope.Processes*3/2, jitter.WritesPerSecond))

@@ -42,7 +42,7 @@ func (op *Operation) Enforce(found setup.Findings) error {
 	for _, f := range found.With(setup.Warn, setup.FailAtEnd) {
 		if text := f.String(); !slices.Contains(op.warnings, text) {
 			op.warnings = append(op.warnings, text)
-			op.Warn(text)
+			op.Warn(f.Message())
 		}
 	}
 	return nil

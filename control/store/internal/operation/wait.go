@@ -10,6 +10,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/control/internal/fleet"
 	"github.com/bluegreen-go/bluegreen/control/internal/message"
+	"github.com/bluegreen-go/bluegreen/control/internal/phrase"
 	"github.com/bluegreen-go/bluegreen/control/internal/roster"
 	"github.com/bluegreen-go/bluegreen/control/store/internal/model"
 	"github.com/bluegreen-go/bluegreen/control/store/internal/settings"
@@ -138,14 +139,13 @@ func (op *Operation) checkDocumentNotReplaced(ctx context.Context) error {
 	if err != nil || text == op.Doc.Text {
 		return nil // an operation that needs the backend reports that it is unreachable
 	}
-	by := ""
 	if ch, err := sdk.ParseChannel(text); err == nil {
 		if ch.Revision < op.Doc.Revision {
 			return nil // an older document: this member of the backend's cluster lags behind
 		}
-		by = fmt.Sprintf(" by %s at revision %d (%s)", ch.Publish.By, ch.Revision, ch.Publish.Note)
+		return textReplacedBy.NewError(ch.Publish.By, ch.Revision, phrase.Note(ch.Publish.Note), sdk.ErrConflict)
 	}
-	return fmt.Errorf("the document was replaced%s: %w", by, sdk.ErrConflict)
+	return textReplaced.NewError(sdk.ErrConflict)
 }
 
 // AwaitConverged waits until all expected processes have converged, within the store's limit.

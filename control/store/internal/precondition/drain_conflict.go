@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/internal/message"
+	"github.com/bluegreen-go/bluegreen/control/internal/phrase"
 	"github.com/bluegreen-go/bluegreen/control/store/internal/drain"
 	"github.com/bluegreen-go/bluegreen/control/store/internal/model"
 	"github.com/bluegreen-go/bluegreen/control/store/internal/operation"
@@ -49,8 +50,7 @@ func RefuseIfOtherOperatorDrains(ctx context.Context, op *operation.Operation, c
 		if op.Doc.Stage.Of(color) == sdk.Out && cert != nil && (cert.Revision >= op.Doc.Revision || cert.At.After(d.Since)) {
 			continue // the drain has ended
 		}
-		return model.NewRuleError(model.RuleStepOrder, op.Doc.Channel, "operator %s has been draining %s since %s (revision %d, %s); wait until the drain ends, or use --force to send traffic to %s again",
-			d.By, color, message.Stamp(d.Since), op.Doc.Revision, op.Doc.Publish.Note, color)
+		return model.NewRuleError(model.RuleStepOrder, op.Doc.Channel, textOtherOperatorDrains.NewError(d.By, message.Color(color), message.Stamp(d.Since), op.Doc.Revision, phrase.Note(op.Doc.Publish.Note), message.Color(color)))
 	}
 	return nil
 }

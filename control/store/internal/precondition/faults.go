@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/internal/fleet"
+	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/control/internal/roster"
 	"github.com/bluegreen-go/bluegreen/control/internal/setup"
 	"github.com/bluegreen-go/bluegreen/control/store/internal/model"
@@ -51,7 +52,7 @@ func AwaitNoFaults(ctx context.Context, op *operation.Operation, share sdk.PerCo
 		return err
 	}
 	if op.Settings.ProtectsUsers() && op.Doc.WhenEmpty == sdk.Fail { // operators must learn of it at once
-		return op.RefuseOrWarn(op.Settings.Force, model.RuleS2, "the channel has --when-empty fail, so calls to these services would fail: "+fleet.Summarize(found))
+		return op.RefuseOrWarn(op.Settings.Force, model.RuleS2, textCallsWouldFail.New(fleet.DescribeAll(found)))
 	}
 	return op.Await(ctx, "running processes with the right version", op.Settings.Timeout, findBlockers)
 }
@@ -99,5 +100,5 @@ func RefuseDownServices(op *operation.Operation, down []fleet.Blocker) error {
 	if len(down) == 0 {
 		return nil
 	}
-	return op.RefuseOrWarn(op.Settings.Force, model.RuleS2, down[0].Color.String()+" cannot take all traffic: "+fleet.Summarize(down)+"; start its processes first, or use --force")
+	return op.RefuseOrWarn(op.Settings.Force, model.RuleS2, textCannotTakeAll.New(message.Color(down[0].Color), fleet.DescribeAll(down)))
 }

@@ -2,7 +2,6 @@ package processes
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"time"
 
@@ -84,7 +83,7 @@ func ReadCompleteReports(ctx context.Context, s *storage.Client, channel string)
 		}
 	})
 	if len(blockers) > 0 {
-		return nil, fmt.Errorf("the reports are incomplete: %s", fleet.Summarize(blockers))
+		return nil, textIncompleteReports.NewError(fleet.DescribeAll(blockers))
 	}
 	return reports, nil
 }

@@ -3,12 +3,12 @@ package sequence
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/internal/documents"
 	"github.com/bluegreen-go/bluegreen/control/internal/fleet"
+	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/control/internal/roster"
 	"github.com/bluegreen-go/bluegreen/control/internal/setup"
 	"github.com/bluegreen-go/bluegreen/control/store/internal/drain"
@@ -105,7 +105,7 @@ func checkUnstoppedCode(op *operation.Operation, aborted sdk.Color) error {
 	if len(found) == 0 {
 		return nil
 	}
-	return fmt.Errorf("channel %s: colour %s was aborted, but %s", op.Doc.Name, aborted, found)
+	return textAbortedWithFindings.NewError(op.Doc.Name, message.Color(aborted), found.Message())
 }
 
 // withdraw publishes the first step of an abort with its deadline, unless the rules already have it. It returns an
@@ -132,7 +132,7 @@ func withdraw(ctx context.Context, op *operation.Operation, color sdk.Color, har
 	if err := publishWithdrawal(ctx, op, color, false); err != nil {
 		return err
 	}
-	return model.NewRuleError(model.RuleS2, op.Doc.Channel, "%s has lost its share, but cannot be drained: %s; start these processes, because their messages and jobs wait", color, fleet.Summarize(down))
+	return model.NewRuleError(model.RuleS2, op.Doc.Channel, textCannotDrain.NewError(message.Color(color), fleet.DescribeAll(down)))
 }
 
 func publishWithdrawal(ctx context.Context, op *operation.Operation, color sdk.Color, hard bool) error {
@@ -203,14 +203,13 @@ func checkVersionsAfterAbort(op *operation.Operation, color sdk.Color) error {
 		}
 	})
 	if len(unused) > 0 {
-		op.Warn("stop these processes; they get no calls, but still handle messages and run jobs: " + fleet.Summarize(unused))
+		op.Warn(textStopUnused.New(fleet.DescribeAll(unused)))
 	}
 	if len(patched) > 0 {
-		op.Warn("these processes serve with a version that the release has not deployed: " + fleet.Summarize(patched))
+		op.Warn(textUndeployedVersion.New(fleet.DescribeAll(patched)))
 	}
 	if len(serving) > 0 {
-		return fmt.Errorf("channel %s: colour %s was aborted, but requests do not reach the old code: %s; deploy the old version to these processes, or accept their version with --mixed-versions",
-			op.Doc.Name, color.Other(), fleet.Summarize(serving))
+		return textOldCodeUnreached.NewError(op.Doc.Name, message.Color(color.Other()), fleet.DescribeAll(serving))
 	}
 	return nil
 }

@@ -87,7 +87,7 @@ func skipUnusedServices(ctx context.Context, op *operation.Operation) {
 		_, op.UnusedServices = fleet.CompareServices(op.Doc.Channel, reports)
 	})
 	if len(op.UnusedServices) > 0 {
-		op.Warn("no process has sent a report for the services " + strings.Join(op.UnusedServices, ", ") + ": the release ends without these services")
+		op.Warn(textUnreportedServices.New(strings.Join(op.UnusedServices, ", ")))
 	}
 }
 

@@ -72,7 +72,7 @@ func (missingRevisionError) Unwrap() error   { return model.ErrNotFound }
 // different rules.
 func findEarlierDocument(doc model.Doc, entries []documents.Entry, revision int64) (*sdk.Channel, error) {
 	if revision >= doc.Revision {
-		return nil, model.NewRuleError(model.RuleStepOrder, doc.Channel, "revision %d is not older than the current revision %d", revision, doc.Revision)
+		return nil, model.NewRuleError(model.RuleStepOrder, doc.Channel, textRevisionNotOlder.NewError(revision, doc.Revision))
 	}
 	for _, e := range slices.Backward(entries) {
 		if e.Revision >= doc.Revision || revision > 0 && e.Revision != revision {
@@ -80,7 +80,7 @@ func findEarlierDocument(doc model.Doc, entries []documents.Entry, revision int6
 		}
 		ch, err := e.Channel()
 		if err != nil {
-			return nil, fmt.Errorf("channel %s: revision %d: %w", doc.Name, e.Revision, err)
+			return nil, textInRevision.NewError(doc.Name, e.Revision, err)
 		}
 		if revision > 0 || !transition.HaveSameRules(doc.Channel, ch) {
 			return ch, nil

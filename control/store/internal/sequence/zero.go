@@ -3,13 +3,13 @@ package sequence
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/internal/documents"
 	"github.com/bluegreen-go/bluegreen/control/internal/fleet"
+	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/control/store/internal/drain"
 	"github.com/bluegreen-go/bluegreen/control/store/internal/model"
 	"github.com/bluegreen-go/bluegreen/control/store/internal/operation"
@@ -55,7 +55,7 @@ func publishZero(ctx context.Context, op *operation.Operation, next *sdk.Channel
 	}
 	isNeeded := func(b fleet.Blocker) bool { return !op.IsInterchangeable(b.Service) }
 	if len(down) > 0 && len(down) < len(op.Doc.Services) && !slices.ContainsFunc(down, isNeeded) {
-		op.Warn(fmt.Sprintf("%s still gets the calls to these services: %s; start these processes, because their messages and jobs wait", color, fleet.Summarize(down)))
+		op.Warn(textStillGetsCalls.New(message.Color(color), fleet.DescribeAll(down)))
 	} else if err := precondition.RefuseDownServices(op, down); err != nil {
 		return err
 	}
@@ -75,13 +75,13 @@ func awaitZeroInForce(ctx context.Context, op *operation.Operation, color sdk.Co
 }
 
 // ErrOperatorRequired means that only an operator who gives a reason may make this decision.
-var ErrOperatorRequired = errors.New("this action needs an operator and a reason")
+var ErrOperatorRequired = message.Declare("sequence.operator-required", "this action needs an operator and a reason").NewError()
 
 // LiftZero allows the colour at zero to have a share again, and waits until all processes follow.
 // store.Store.Lift has the details.
 func LiftZero(ctx context.Context, s *storage.Client, channel string) (model.Doc, error) {
 	if s.Settings.Fence > 0 || s.Settings.Author == "" || strings.TrimSpace(s.Settings.Note) == "" {
-		return model.Doc{}, fmt.Errorf("cannot lift the emergency stop of channel %s: %w", channel, ErrOperatorRequired)
+		return model.Doc{}, textCannotLift.NewError(channel, ErrOperatorRequired)
 	}
 	op, err := operation.Begin(ctx, s, channel)
 	if err != nil {

@@ -6,11 +6,12 @@ import (
 	"context"
 	"crypto/rand"
 	"encoding/hex"
-	"fmt"
 	"os"
 	"os/user"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/message"
+	"github.com/bluegreen-go/bluegreen/control/internal/phrase"
 	"github.com/bluegreen-go/bluegreen/control/store/internal/model"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -115,14 +116,15 @@ func (s *Settings) NewPublishInfo(note string) sdk.PublishInfo {
 // CheckExpectedRevision returns an error if the document is not the one of store.WithDecidedOn.
 func (s *Settings) CheckExpectedRevision(doc model.Doc) error {
 	if at := s.ExpectedRevision; at != 0 && at != doc.Revision {
-		return fmt.Errorf("channel %s: revision %d by %s (%s) is newer than the expected revision %d: %w",
-			doc.Name, doc.Revision, doc.Publish.By, doc.Publish.Note, at, sdk.ErrConflict)
+		return textNewerRevision.NewError(doc.Name, doc.Revision, doc.Publish.By, phrase.Note(doc.Publish.Note), at, sdk.ErrConflict)
 	}
 	return nil
 }
 
 // Warn emits a warning. channel is "" if the warning is about another document.
-func (s *Settings) Warn(channel, text string) { s.Emit(model.Warned{Channel: channel, Text: text}) }
+func (s *Settings) Warn(channel string, text message.Message) {
+	s.Emit(model.NewWarning(channel, text))
+}
 
 // DubboRules stores the routing rules of Java Dubbo. store.DubboRules has the details.
 type DubboRules interface {

@@ -17,7 +17,7 @@ func (s *Client) ClaimServices(ctx context.Context, ch *sdk.Channel) error {
 		claimed = false
 		for _, svc := range ch.Services {
 			if owner := ix.Owners[svc]; owner != "" && owner != ch.Name {
-				return false, model.NewRuleError(model.RuleS3, ch, "service %s is claimed by channel %s; wait until its release is over", svc, owner)
+				return false, model.NewRuleError(model.RuleS3, ch, textServiceClaimed.NewError(svc, owner))
 			}
 			claimed = claimed || ix.Owners[svc] == ""
 			ix.Owners[svc] = ch.Name

@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"github.com/bluegreen-go/bluegreen/control/internal/documents"
+	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/control/internal/roster"
 	"github.com/bluegreen-go/bluegreen/control/store/internal/hooks"
 	"github.com/bluegreen-go/bluegreen/control/store/internal/settings"
@@ -68,6 +69,6 @@ func (s *Client) SharedRoster(channel string) *roster.Roster {
 func (s *Client) Documents() documents.Client {
 	return documents.Client{
 		Backend: s.Backend, State: &s.state.documents, RetryTimeout: s.Settings.RetryTimeout,
-		Warn: func(text string) { s.Settings.Warn("", text) },
+		Warn: func(text string) { s.Settings.Warn("", message.Text(text)) },
 	}
 }

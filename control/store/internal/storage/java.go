@@ -3,7 +3,6 @@ package storage
 import (
 	"context"
 	"errors"
-	"fmt"
 
 	"github.com/bluegreen-go/bluegreen/control/store/internal/settings"
 	"github.com/bluegreen-go/bluegreen/internal/javarule"
@@ -45,7 +44,7 @@ func (s *Client) reconcileJavaRules(ctx context.Context, ch *sdk.Channel, action
 		for _, application := range ch.Java.Applications {
 			differs, err := s.reconcileJavaRule(ctx, rules, ch, application, action)
 			if err != nil {
-				return fmt.Errorf("rule %s in group %s: %w", javarule.DataID(application), javarule.Group, err)
+				return textInRule.NewError(javarule.DataID(application), javarule.Group, err)
 			}
 			if differs {
 				differing = append(differing, javarule.DataID(application))
@@ -70,10 +69,10 @@ func (s *Client) reconcileJavaRule(ctx context.Context, rules settings.DubboRule
 	case action == checkRules:
 		return err != nil || next != old, nil
 	case errors.Is(err, javarule.ErrForeign):
-		s.Settings.Warn(ch.Name, fmt.Sprintf("rule %s in group %s was not changed: %v", id, javarule.Group, err))
+		s.Settings.Warn(ch.Name, textRuleUnchanged.New(id, javarule.Group, err))
 		return false, nil
 	case action == removeRules && old == "":
-		s.Settings.Warn(ch.Name, "routing rule "+id+" does not exist; if the rule is in another namespace, delete it there")
+		s.Settings.Warn(ch.Name, textRuleMissing.New(id))
 		return false, nil
 	case err != nil || next == old:
 		return false, err

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/bluegreen-go/bluegreen/control/internal/documents"
+	"github.com/bluegreen-go/bluegreen/control/internal/phrase"
 	"github.com/bluegreen-go/bluegreen/control/store/internal/model"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -22,31 +23,31 @@ func (s *Client) PublishChannel(ctx context.Context, ch *sdk.Channel, old, note 
 func (s *Client) PublishAndArchive(ctx context.Context, ch *sdk.Channel, old, note string, converged int64) (model.Doc, error) {
 	ch.Publish = s.Settings.NewPublishInfo(note)
 	if err := ch.Validate(); err != nil {
-		return model.Doc{}, model.NewRuleError(model.RuleS1, ch, "%v", err)
+		return model.Doc{}, model.NewRuleError(model.RuleS1, ch, err)
 	}
 	text, err := ch.Document()
 	if err != nil {
 		return model.Doc{}, fmt.Errorf("channel %s: %w", ch.Name, err)
 	}
 	if _, err := sdk.ParseChannelStrict(text); err != nil {
-		return model.Doc{}, model.NewRuleError(model.RuleS1, ch, "%v", err)
+		return model.Doc{}, model.NewRuleError(model.RuleS1, ch, err)
 	}
 	if err := s.Documents().Replace(ctx, sdk.ChannelDataID(ch.Name), text, old); err != nil {
-		return model.Doc{}, fmt.Errorf("channel %s: failed to publish revision %d: %w", ch.Name, ch.Revision, s.describeConflict(ctx, ch.Name, err))
+		return model.Doc{}, textPublishFailed.NewError(ch.Name, ch.Revision, s.describeConflict(ctx, ch.Name, err))
 	}
 	doc := model.Doc{Channel: ch, Text: text, Hash: sdk.DocumentHash(text)}
 	event := model.Published{Channel: ch.Name, Revision: ch.Revision, Step: strings.TrimSpace(note), State: ch.State, Share: ch.Share, Stage: ch.Stage, Drained: ch.DrainedColor()}
 	s.Settings.Emit(event)
 	defer s.Hooks().AfterPublish(ctx, event, s.changesTraffic(old, ch))
 	if doc.Index, err = s.Documents().RecordRevision(ctx, ch.Name, ch.Revision); err != nil {
-		return doc, fmt.Errorf("channel %s: revision %d is published, but not in the index (run bluegreen repair): %w", ch.Name, ch.Revision, err)
+		return doc, textNotIndexed.NewError(ch.Name, ch.Revision, err)
 	}
 	entry := documents.Entry{Revision: doc.Revision, At: doc.Publish.At, By: doc.Publish.By, Note: doc.Publish.Note, Document: doc.Text}
 	selectOld := func(entries []documents.Entry) []documents.Entry {
 		return selectArchivable(entries, converged, s.state.history.parse)
 	}
 	if err := s.Documents().AddAndArchive(ctx, doc.Name, entry, selectOld); err != nil {
-		s.Settings.Warn(ch.Name, "the revision could not be added to the history: "+err.Error())
+		s.Settings.Warn(ch.Name, textHistoryUnwritten.New(err))
 	}
 	return doc, nil
 }
@@ -66,5 +67,5 @@ func (s *Client) describeConflict(ctx context.Context, channel string, err error
 	if loadErr != nil {
 		return err
 	}
-	return fmt.Errorf("%w: revision %d by %s (%s)", err, now.Revision, now.Publish.By, now.Publish.Note)
+	return textWithRevision.NewError(err, now.Revision, now.Publish.By, phrase.Note(now.Publish.Note))
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/internal/documents"
+	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/control/internal/roster"
 	"github.com/bluegreen-go/bluegreen/control/store/internal/model"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -101,7 +102,7 @@ func (s *Client) KnownServices(ctx context.Context) ([]string, error) {
 func (s *Client) CurrentRoster(ctx context.Context, doc model.Doc, reports []sdk.Report) *roster.Roster {
 	stored, err := s.LoadRoster(ctx, doc.Channel)
 	if err != nil && ctx.Err() == nil {
-		s.Settings.Warn(doc.Name, err.Error())
+		s.Settings.Warn(doc.Name, message.OfError(err))
 	}
 	r := roster.New()
 	r.MergeStored(stored)

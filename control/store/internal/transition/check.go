@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/bluegreen-go/bluegreen/control/internal/fleet"
+	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/control/store/internal/model"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -24,16 +25,16 @@ type Proof struct {
 // directly before each compare-and-swap of a release step.
 func Check(prev, next *sdk.Channel, proof Proof) error {
 	if err := next.Validate(); err != nil {
-		return model.NewRuleError(model.RuleS1, next, "%v", err)
+		return model.NewRuleError(model.RuleS1, next, err)
 	}
 	if next.Name != prev.Name || next.Revision != prev.Revision+1 {
-		return model.NewRuleError(model.RuleS1, next, "revision %d of channel %q is not the successor of revision %d of channel %q", next.Revision, next.Name, prev.Revision, prev.Name)
+		return model.NewRuleError(model.RuleS1, next, textNotSuccessor.NewError(next.Revision, next.Name, prev.Revision, prev.Name))
 	}
 	if next.IsActive() && !prev.IsActive() && !proof.Claimed {
-		return model.NewRuleError(model.RuleS3, next, "the channel has not claimed its services in the index")
+		return model.NewRuleError(model.RuleS3, next, textServicesUnclaimed.NewError())
 	}
 	if next.IsActive() && prev.IsActive() && !HaveSameServices(prev, next) && !continuesWithNewRelease(prev, next, proof) {
-		return model.NewRuleError(model.RuleS3, next, "the services of an active channel cannot change")
+		return model.NewRuleError(model.RuleS3, next, textServicesFixed.NewError())
 	}
 	for _, c := range sdk.Colors {
 		if !fleet.IsColorServing(prev, c) || fleet.IsColorServing(next, c) {
@@ -49,10 +50,10 @@ func Check(prev, next *sdk.Channel, proof Proof) error {
 func checkColorMayBeTakenOut(prev, next *sdk.Channel, color sdk.Color, proof Proof) error {
 	other := color.Other()
 	if !fleet.IsColorServing(prev, other) || !fleet.IsColorServing(next, other) {
-		return model.NewRuleError(model.RuleS2, next, "cannot disable colour %s: colour %s must serve traffic both before and after this change", color, other)
+		return model.NewRuleError(model.RuleS2, next, textOtherMustServe.NewError(message.Color(color), message.Color(other)))
 	}
 	if at := proof.Serving.Of(other); !proof.Forced && (at <= 0 || at > prev.Revision) {
-		return model.NewRuleError(model.RuleS2, next, "cannot disable colour %s: some %s processes have not converged since %s was opened", color, other, other)
+		return model.NewRuleError(model.RuleS2, next, textOtherNotConverged.NewError(message.Color(color), message.Color(other), message.Color(other)))
 	}
 	return nil
 }

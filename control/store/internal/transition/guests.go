@@ -19,7 +19,7 @@ func AdmitGuest(cur *sdk.Channel, g sdk.Guest, key string, messages bool, at tim
 		return nil, err
 	}
 	if cur.Zero != nil && cur.Zero.Color == g.Color {
-		return nil, model.NewRuleError(model.RuleStepOrder, cur, "%s; run bluegreen lift first", cur.Zero)
+		return nil, model.NewRuleError(model.RuleStepOrder, cur, textLiftFirst.NewError(cur.Zero))
 	}
 	next := NextRevision(cur)
 	if next.Passes == nil {

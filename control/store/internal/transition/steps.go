@@ -6,6 +6,7 @@
 package transition
 
 import (
+	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/control/store/internal/model"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -21,7 +22,7 @@ func NextRevision(cur *sdk.Channel) *sdk.Channel {
 // ValidateDocument returns next, or an error if next is not a valid document.
 func ValidateDocument(next *sdk.Channel) (*sdk.Channel, error) {
 	if err := next.Validate(); err != nil {
-		return nil, model.NewRuleError(model.RuleS1, next, "%v", err)
+		return nil, model.NewRuleError(model.RuleS1, next, err)
 	}
 	return next, nil
 }
@@ -29,10 +30,10 @@ func ValidateDocument(next *sdk.Channel) (*sdk.Channel, error) {
 // CheckActive returns an error unless the channel is active and the colour is blue or green.
 func CheckActive(cur *sdk.Channel, color sdk.Color) error {
 	if color != sdk.Blue && color != sdk.Green {
-		return model.NewRuleError(model.RuleStepOrder, cur, "a colour is required: blue or green")
+		return model.NewRuleError(model.RuleStepOrder, cur, textColorRequired.NewError())
 	}
 	if !cur.IsActive() {
-		return model.NewRuleError(model.RuleStepOrder, cur, "the channel is %s; activate it first", cur.State)
+		return model.NewRuleError(model.RuleStepOrder, cur, textActivateFirst.NewError(cur.State))
 	}
 	return nil
 }
@@ -42,7 +43,7 @@ func CheckActive(cur *sdk.Channel, color sdk.Color) error {
 func CheckOtherColorIsFull(cur *sdk.Channel, color sdk.Color) error {
 	other := color.Other()
 	if cur.Stage.Of(other) != sdk.Full {
-		return model.NewRuleError(model.RuleS1, cur, "colour %s is only at stage %s; promote it before you drain %s", other, cur.Stage.Of(other), color)
+		return model.NewRuleError(model.RuleS1, cur, textPromoteOtherFirst.NewError(message.Color(other), cur.Stage.Of(other), message.Color(color)))
 	}
 	return nil
 }
@@ -51,7 +52,7 @@ func CheckOtherColorIsFull(cur *sdk.Channel, color sdk.Color) error {
 // From then on each request stays on one colour. Nothing else changes for calls.
 func Activate(cur *sdk.Channel, release sdk.Release) (*sdk.Channel, error) {
 	if cur.IsActive() {
-		return nil, model.NewRuleError(model.RuleStepOrder, cur, "the channel is already active")
+		return nil, model.NewRuleError(model.RuleStepOrder, cur, textAlreadyActive.NewError())
 	}
 	next := NextRevision(cur)
 	next.State, next.Release, next.Passes = sdk.Active, release, nil
@@ -66,7 +67,7 @@ func RegisterColor(cur *sdk.Channel, color sdk.Color) (*sdk.Channel, error) {
 		return nil, err
 	}
 	if cur.Stage.Of(color) != sdk.Out {
-		return nil, model.NewRuleError(model.RuleStepOrder, cur, "colour %s is already at stage %s", color, cur.Stage.Of(color))
+		return nil, model.NewRuleError(model.RuleStepOrder, cur, textAlreadyAtStage.NewError(message.Color(color), cur.Stage.Of(color)))
 	}
 	next := NextRevision(cur)
 	next.Stage = next.Stage.With(color, sdk.Registered)
@@ -85,7 +86,7 @@ func SetShare(cur *sdk.Channel, share sdk.PerColor[int]) (*sdk.Channel, error) {
 		switch stage := cur.Stage.Of(c); {
 		case share.Of(c) <= 0:
 		case stage == sdk.Out:
-			return nil, model.NewRuleError(model.RuleS1, cur, "colour %s is at stage out; open it before you give it a share", c)
+			return nil, model.NewRuleError(model.RuleS1, cur, textOpenBeforeShare.NewError(message.Color(c)))
 		case stage == sdk.Registered:
 			next.Stage = next.Stage.With(c, sdk.Consuming)
 		}
@@ -100,10 +101,10 @@ func Promote(cur *sdk.Channel, color sdk.Color) (*sdk.Channel, error) {
 	}
 	switch cur.Stage.Of(color) {
 	case sdk.Full:
-		return nil, model.NewRuleError(model.RuleStepOrder, cur, "colour %s is already at stage full", color)
+		return nil, model.NewRuleError(model.RuleStepOrder, cur, textAlreadyFull.NewError(message.Color(color)))
 	case sdk.Consuming:
 	default:
-		return nil, model.NewRuleError(model.RuleStepOrder, cur, "colour %s is at stage %s; give it a share before you promote it", color, cur.Stage.Of(color))
+		return nil, model.NewRuleError(model.RuleStepOrder, cur, textShareBeforePromote.NewError(message.Color(color), cur.Stage.Of(color)))
 	}
 	next := NextRevision(cur)
 	next.Stage = next.Stage.With(color, sdk.Full)
@@ -126,7 +127,7 @@ func StopNewRequests(cur *sdk.Channel, color sdk.Color) (*sdk.Channel, error) {
 		return nil, err
 	}
 	if cur.Share.Of(color) == 0 {
-		return nil, model.NewRuleError(model.RuleStepOrder, cur, "colour %s has no share of the traffic", color)
+		return nil, model.NewRuleError(model.RuleStepOrder, cur, textNoShare.NewError(message.Color(color)))
 	}
 	next := RemoveGuestsOfColor(cur, color)
 	next.Share = withZeroShare(cur.Share, color)
@@ -143,10 +144,10 @@ func MoveConsumersAndJobs(cur *sdk.Channel, color sdk.Color) (*sdk.Channel, erro
 		return nil, err
 	}
 	if cur.Share.Of(color) != 0 {
-		return nil, model.NewRuleError(model.RuleStepOrder, cur, "colour %s still has a share of %d", color, cur.Share.Of(color))
+		return nil, model.NewRuleError(model.RuleStepOrder, cur, textStillHasShare.NewError(message.Color(color), cur.Share.Of(color)))
 	}
 	if cur.Stage.Of(color) <= sdk.Registered {
-		return nil, model.NewRuleError(model.RuleStepOrder, cur, "colour %s is already at stage %s", color, cur.Stage.Of(color))
+		return nil, model.NewRuleError(model.RuleStepOrder, cur, textAlreadyAtStage.NewError(message.Color(color), cur.Stage.Of(color)))
 	}
 	next := NextRevision(cur)
 	next.Stage = next.Stage.With(color, sdk.Registered)
@@ -163,7 +164,7 @@ func TakeOut(cur *sdk.Channel, color sdk.Color) (*sdk.Channel, error) {
 		return nil, err
 	}
 	if cur.Stage.Of(color) != sdk.Registered {
-		return nil, model.NewRuleError(model.RuleStepOrder, cur, "colour %s is at stage %s, but must be at stage registered", color, cur.Stage.Of(color))
+		return nil, model.NewRuleError(model.RuleStepOrder, cur, textMustBeRegistered.NewError(message.Color(color), cur.Stage.Of(color)))
 	}
 	next := NextRevision(cur)
 	next.Stage = next.Stage.With(color, sdk.Out)
@@ -177,7 +178,7 @@ func BeginAbort(cur *sdk.Channel, color sdk.Color) (*sdk.Channel, error) {
 		return nil, err
 	}
 	if other := color.Other(); cur.Stage.Of(other) == sdk.Out {
-		return nil, model.NewRuleError(model.RuleS2, cur, "colour %s is at stage out and cannot take the traffic of %s", other, color)
+		return nil, model.NewRuleError(model.RuleS2, cur, textOtherIsOut.NewError(message.Color(other), message.Color(color)))
 	}
 	next := RemoveGuestsOfColor(cur, color)
 	next.Share = withZeroShare(cur.Share, color)
@@ -204,7 +205,7 @@ func EqualizeShares(cur *sdk.Channel) (*sdk.Channel, error) {
 	}
 	for _, c := range sdk.Colors {
 		if stage := cur.Stage.Of(c); stage < sdk.Consuming {
-			return nil, model.NewRuleError(model.RuleStepOrder, cur, "colour %s is at stage %s; open it and give it a share first", c, stage)
+			return nil, model.NewRuleError(model.RuleStepOrder, cur, textOpenAndShareFirst.NewError(message.Color(c), stage))
 		}
 	}
 	next := NextRevision(cur)
@@ -219,8 +220,7 @@ func Deactivate(cur *sdk.Channel) (*sdk.Channel, error) {
 		return nil, err
 	}
 	if cur.Stage != sdk.Both(sdk.Full) || cur.Share.Blue != cur.Share.Green {
-		return nil, model.NewRuleError(model.RuleStepOrder, cur, "both colours must be at stage full and have equal shares, but the stages are %s:%s and the shares %d:%d",
-			cur.Stage.Blue, cur.Stage.Green, cur.Share.Blue, cur.Share.Green)
+		return nil, model.NewRuleError(model.RuleStepOrder, cur, textNotBalanced.NewError(cur.Stage.Blue, cur.Stage.Green, cur.Share.Blue, cur.Share.Green))
 	}
 	next := NextRevision(cur)
 	next.State, next.Passes, next.Versions = sdk.Idle, nil, nil
@@ -246,7 +246,7 @@ func Republish(cur *sdk.Channel, above int64) (*sdk.Channel, error) {
 // invalid until [LiftZero]. SetColorToZero is pure.
 func SetColorToZero(cur *sdk.Channel, zero sdk.Zero) (*sdk.Channel, error) {
 	if other := cur.Zero; other != nil && other.Color != zero.Color {
-		return nil, model.NewRuleError(model.RuleStepOrder, cur, "%s; only one colour can be kept at zero", other)
+		return nil, model.NewRuleError(model.RuleStepOrder, cur, textOneZeroOnly.NewError(other))
 	}
 	next, err := BeginAbort(cur, zero.Color)
 	if err != nil {
@@ -260,7 +260,7 @@ func SetColorToZero(cur *sdk.Channel, zero sdk.Zero) (*sdk.Channel, error) {
 // share. It is pure.
 func LiftZero(cur *sdk.Channel) (*sdk.Channel, error) {
 	if cur.Zero == nil {
-		return nil, model.NewRuleError(model.RuleStepOrder, cur, "no emergency stop (bluegreen zero) is in effect")
+		return nil, model.NewRuleError(model.RuleStepOrder, cur, textNoZero.NewError())
 	}
 	next := NextRevision(cur)
 	next.Zero = nil

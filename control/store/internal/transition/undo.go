@@ -4,6 +4,7 @@ import (
 	"reflect"
 	"slices"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/control/store/internal/model"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -23,24 +24,24 @@ import (
 // for the necessary conditions between their steps.
 func Undo(cur, to *sdk.Channel) (*sdk.Channel, error) {
 	if cur.Name != to.Name {
-		return nil, model.NewRuleError(model.RuleStepOrder, cur, "revision %d belongs to channel %s", to.Revision, to.Name)
+		return nil, model.NewRuleError(model.RuleStepOrder, cur, textUndoOtherChannel.NewError(to.Revision, to.Name))
 	}
 	if len(to.Services) == 0 {
-		return nil, model.NewRuleError(model.RuleStepOrder, cur, "the channel was deleted at revision %d", to.Revision)
+		return nil, model.NewRuleError(model.RuleStepOrder, cur, textUndoDeleted.NewError(to.Revision))
 	}
 	next := NextRevision(cur)
 	next.WhenEmpty = to.WhenEmpty
 	SetGray(next, ExtractGrayRules(to))
 	switch {
 	case cur.IsActive() && !to.IsActive():
-		return nil, model.NewRuleError(model.RuleStepOrder, cur, "no release was running at revision %d; finish the current release instead", to.Revision)
+		return nil, model.NewRuleError(model.RuleStepOrder, cur, textUndoIdle.NewError(to.Revision))
 	case !cur.IsActive() && to.IsActive():
-		return nil, model.NewRuleError(model.RuleStepOrder, cur, "revision %d belongs to a release that has ended; run \"bluegreen rollback %s\" to restore the old code", to.Revision, cur.Name)
+		return nil, model.NewRuleError(model.RuleStepOrder, cur, textUndoEnded.NewError(to.Revision, cur.Name))
 	case !cur.IsActive():
 		next.Services = slices.Clone(to.Services)
 		return ValidateDocument(next)
 	case cur.Release.ID != to.Release.ID:
-		return nil, model.NewRuleError(model.RuleStepOrder, cur, "revision %d belongs to release %q, but the current release is %q", to.Revision, to.Release.ID, cur.Release.ID)
+		return nil, model.NewRuleError(model.RuleStepOrder, cur, textUndoOtherRelease.NewError(to.Revision, to.Release.ID, cur.Release.ID))
 	}
 	next.Share, next.Stage = to.Share, to.Stage
 	if err := checkUndoStages(cur, to); err != nil {
@@ -56,21 +57,21 @@ func checkUndoStages(cur, to *sdk.Channel) error {
 		was, is, share := cur.Stage.Of(c), to.Stage.Of(c), to.Share.Of(c)
 		switch {
 		case is == sdk.Out && was != sdk.Out:
-			return model.NewRuleError(model.RuleS2, cur, "colour %s was at stage out at revision %d; close it instead, so that its in-flight requests finish first", c, to.Revision)
+			return model.NewRuleError(model.RuleS2, cur, textUndoWasOut.NewError(message.Color(c), to.Revision))
 		case was == sdk.Out && is != sdk.Out:
-			return model.NewRuleError(model.RuleS2, cur, "colour %s was open at revision %d; open it instead, so that callers discover its instances first; if it no longer runs the old code, run \"bluegreen rollback %s\"", c, to.Revision, cur.Name)
+			return model.NewRuleError(model.RuleS2, cur, textUndoWasOpen.NewError(message.Color(c), to.Revision, cur.Name))
 		case is == sdk.Registered && was > sdk.Registered:
 			if err := CheckOtherColorIsFull(cur, c); err != nil {
 				return err
 			}
 		case was == sdk.Full && is == sdk.Consuming:
-			return model.NewRuleError(model.RuleStepOrder, cur, "colour %s was not at stage full at revision %d; only a close can move its base consumer groups and jobs to the other colour", c, to.Revision)
+			return model.NewRuleError(model.RuleStepOrder, cur, textUndoWasNotFull.NewError(message.Color(c), to.Revision))
 		case was == sdk.Registered && is == sdk.Full:
-			return model.NewRuleError(model.RuleStepOrder, cur, "colour %s was at stage full at revision %d; give it a share, then promote it", c, to.Revision)
+			return model.NewRuleError(model.RuleStepOrder, cur, textUndoWasFull.NewError(message.Color(c), to.Revision))
 		case was == sdk.Registered && is == sdk.Consuming && share == 0:
-			return model.NewRuleError(model.RuleStepOrder, cur, "colour %s consumed messages without a share at revision %d; give it a share to start its consumers", c, to.Revision)
+			return model.NewRuleError(model.RuleStepOrder, cur, textUndoWasConsuming.NewError(message.Color(c), to.Revision))
 		case was == sdk.Consuming && is == sdk.Full && cur.Share != to.Share:
-			return model.NewRuleError(model.RuleStepOrder, cur, "colour %s had a different share and was at stage full at revision %d; set the share, then promote it", c, to.Revision)
+			return model.NewRuleError(model.RuleStepOrder, cur, textUndoOtherShare.NewError(message.Color(c), to.Revision))
 		case cur.Share.Of(c) > 0 && share == 0:
 			if err := CheckOtherColorIsFull(cur, c); err != nil {
 				return err

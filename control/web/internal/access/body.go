@@ -6,7 +6,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/control/view"
 	"github.com/bluegreen-go/bluegreen/control/web/internal/alerts"
 	"github.com/bluegreen-go/bluegreen/control/web/internal/pages"
 	"github.com/bluegreen-go/bluegreen/internal/input/value"
@@ -38,9 +37,9 @@ func (c *Control) parseForm(w http.ResponseWriter, r *http.Request) bool {
 	}
 	err := r.ParseForm()
 	if large, ok := errors.AsType[*http.MaxBytesError](err); ok {
-		c.writer.ShowErrorDetails(w, r, http.StatusRequestEntityTooLarge, pages.Failure{Text: "error.large", Detail: "the form is larger than the limit of " + value.Size(large.Limit)})
+		c.writer.ShowErrorDetails(w, r, http.StatusRequestEntityTooLarge, pages.Failure{Text: "error.large", Cause: errors.New("the form is larger than the limit of " + value.Size(large.Limit))})
 	} else if err != nil {
-		c.writer.ShowErrorDetails(w, r, http.StatusBadRequest, pages.Failure{Text: "error.form", Detail: view.Line(err)})
+		c.writer.ShowErrorDetails(w, r, http.StatusBadRequest, pages.Failure{Text: "error.form", Cause: err})
 	}
 	return err == nil
 }

@@ -40,7 +40,7 @@ type beginForm struct {
 	planChoices
 	Versions          versionRows
 	PlanText          string
-	Error             string   // the error in the text
+	Error             error    // the error in the text
 	HasConflict       bool     // the text is edited so that the choices do not apply to it
 	IsForbidden       bool     // the user may not begin the plan
 	Unapproved        string   // the services that forbid the plan, separated by commas
@@ -72,7 +72,7 @@ func (h *BeginHandler) newForm(r *http.Request) (b beginForm, last *run.Record, 
 	}
 	b.Release = suggestReleaseName(name, time.Now())
 	if doc.IsActive() {
-		return b, last, fmt.Errorf("channel %s: %w: the channel was activated without a plan; finish that release first", doc.Name, run.ErrRuns)
+		return b, last, textActivatedByHand.NewError(doc.Name, run.ErrRuns)
 	}
 	b.Versions = h.newVersionRows(r, doc.Channel, last)
 	return b, last, nil
@@ -106,10 +106,10 @@ func (h *BeginHandler) addPreview(r *http.Request, b *beginForm, last *run.Recor
 		err = next.Validate()
 	}
 	if err == nil && next.Channel != b.Channel {
-		err = fmt.Errorf("plan: channel: %q is not the channel of this page (want %s)", next.Channel, b.Channel)
+		err = textOtherChannel.NewError(next.Channel, b.Channel)
 	}
 	if err != nil {
-		b.Error = err.Error()
+		b.Error = err
 		return
 	}
 	b.parsedPlan = next
@@ -119,16 +119,16 @@ func (h *BeginHandler) addPreview(r *http.Request, b *beginForm, last *run.Recor
 	}
 	if h.Releases.IsEnabled && !b.IsForbidden { // the release would notice a missing variable too late
 		if err := errors.Join(notify.Check(next.Notify, value.LookupEnv), gate.CheckVariables(next.Gates)); err != nil {
-			b.Error = err.Error()
+			b.Error = err
 			return
 		}
 	}
 	if b.Preview, err = h.newPreview(r.Context(), next, text); err != nil {
-		b.Error = err.Error()
+		b.Error = err
 	}
 }
 
-func (b beginForm) hasError() bool { return b.Error != "" || b.HasConflict || b.Versions.HasInvalid() }
+func (b beginForm) hasError() bool { return b.Error != nil || b.HasConflict || b.Versions.HasInvalid() }
 
 func (h *BeginHandler) writeForm(w http.ResponseWriter, r *http.Request, b beginForm) {
 	status := http.StatusOK
@@ -170,7 +170,7 @@ func (h *BeginHandler) Submit(w http.ResponseWriter, r *http.Request) {
 	case b.IsForbidden:
 		err = pages.ErrPlanForbidden
 	case at != now:
-		err = fmt.Errorf("channel %s: it is at revision %d, but the page showed revision %d: %w", b.Channel, now, at, sdk.ErrConflict)
+		err = textPageOutdated.NewError(b.Channel, now, at, sdk.ErrConflict)
 	default:
 		if err = h.checkRoleLimit(r, b.Channel, servicesOfPlan(b.parsedPlan)); err == nil {
 			rec, err = h.newRunner(u, last).Begin(r.Context(), withStoredSecrets(b.PlanText, repeatable))

@@ -46,7 +46,7 @@ func (b *beginForm) applyForm(r *http.Request, last *run.Record) (repeatable *ru
 			repeatable, err = amendRecord(last, b.Versions.typedVersions())
 		}
 		if err = cmp.Or(err, shownErr); err != nil {
-			b.Error = err.Error()
+			b.Error = err
 		}
 		if err != nil || b.Versions.HasInvalid() {
 			b.Preset = shown.Preset

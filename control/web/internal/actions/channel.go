@@ -137,7 +137,7 @@ func (h *ChannelHandler) Save(w http.ResponseWriter, r *http.Request) {
 	}
 	h.Audit.Record(r, "channel", slog.String("channel", cmp.Or(c.Channel, c.Name)), slog.Any("services", services), slog.Any("error", err))
 	if _, invalid := errors.AsType[*store.RuleError](err); invalid || errors.Is(err, store.ErrExists) {
-		c.Error = view.Line(err)
+		c.Error = h.Writer.Views(r).ErrorLine(err)
 	}
 	switch {
 	case c.Error != "":

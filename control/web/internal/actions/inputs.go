@@ -3,7 +3,6 @@ package actions
 import (
 	"context"
 	"errors"
-	"fmt"
 	"log/slog"
 	"net/http"
 	"slices"
@@ -149,7 +148,7 @@ func (h *InputHandler) abort(ctx context.Context, u auth.User, channel string, a
 func (h *InputHandler) previewRollback(ctx context.Context, channel string) (*run.RollbackPreview, error) {
 	p, err := run.NewRunner(h.Store, h.Releases.RunnerOptions...).PreviewRollback(ctx, channel)
 	if err == nil && h.Releases.IsEnabled && p.CannotDeploy != "" && !p.Aborts {
-		return nil, fmt.Errorf("%s: %w: this panel cannot deploy the old code: %s; run \"bluegreen rollback %s\" where you run apply", run.Rollback, run.ErrIllegal, p.CannotDeploy, channel)
+		return nil, textCannotDeploy.NewError(run.Rollback, run.ErrIllegal, p.CannotDeploy, channel)
 	}
 	return p, err
 }

@@ -12,6 +12,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/message"
+	"github.com/bluegreen-go/bluegreen/control/internal/phrase"
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/control/run"
 	"github.com/bluegreen-go/bluegreen/control/store"
@@ -30,7 +32,7 @@ type MoveHandler struct {
 }
 
 // errPlannedReleaseRunning is returned for a manual step while a release runs by a plan.
-var errPlannedReleaseRunning = errors.New("a release with a plan is in progress: use its buttons, or abort it first")
+var errPlannedReleaseRunning = message.Declare("form.planned-release", "a release with a plan is in progress: use its buttons, or abort it first").NewError()
 
 // moveForm is the data of the page that confirms a move and asks for its parameters.
 type moveForm struct {
@@ -61,14 +63,14 @@ func (h *MoveHandler) readLegalMove(r *http.Request) (m manual.Move, doc store.D
 	}
 	if m.Kind != manual.Finish {
 		if m.Color, err = sdk.ParseColor(r.FormValue("color")); err != nil || m.Color == sdk.Neutral {
-			return m, doc, fmt.Errorf("%w: color %q (want blue or green)", pages.ErrBadInput, r.FormValue("color"))
+			return m, doc, textBadColor.NewError(pages.ErrBadInput, r.FormValue("color"))
 		}
 	}
 	legal := func(l manual.Move) bool {
 		return l.Kind == m.Kind && (l.Color == m.Color || m.Kind == manual.Activate || m.Kind == manual.Share)
 	}
 	if !slices.ContainsFunc(manual.LegalMoves(doc.Channel, manual.LastDeployedColor(r.Context(), h.Store, doc.Channel), sdk.PerColor[bool]{}), legal) {
-		return m, doc, fmt.Errorf("channel %s: %s: %w at revision %d by %s (%s)", channel, m.Kind, run.ErrIllegal, doc.Revision, doc.Publish.By, doc.Publish.Note)
+		return m, doc, textIllegalMove.NewError(channel, m.Kind, run.ErrIllegal, doc.Revision, doc.Publish.By, phrase.Note(doc.Publish.Note))
 	}
 	return m, doc, nil
 }

@@ -9,10 +9,11 @@ import (
 
 	"gopkg.in/yaml.v3"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/control/plan"
 )
 
-var errVersionsNotReplaceable = errors.New("plan: deploy.versions: the form cannot change this field alone; write it in the plan without anchors and aliases")
+var errVersionsNotReplaceable = message.Declare("form.versions-with-anchors", "plan: deploy.versions: the form cannot change this field alone; write it in the plan without anchors and aliases").NewError()
 
 // withVersions returns the plan with other deploy.versions. It keeps the comments, but may change the layout.
 // It returns an error unless all other fields keep their values.

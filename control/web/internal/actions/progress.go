@@ -27,9 +27,11 @@ func describeProgress(e store.Event, last message.Message) message.Message {
 		if len(e.Forced) == 0 {
 			return textPassed.New(e.Revision)
 		}
-		return message.Text(e.String())
-	case store.Warned, store.Revoked:
-		return message.Text(e.String())
+		return e.Message()
+	case store.Warned:
+		return e.Message()
+	case store.Revoked:
+		return e.Message()
 	case store.Waiting:
 		blockers = e.Holds
 	case store.Progress:

@@ -64,7 +64,7 @@ func (h FormHandler) checkRoleLimit(r *http.Request, channel string, services []
 		return nil
 	}
 	if u.RoleIn(channel) < auth.Operator {
-		return fmt.Errorf("%w %q; ask the administrator of the panel for the role operator:%s", pages.ErrChannelForbidden, channel, channel)
+		return textAskForRole.NewError(pages.ErrChannelForbidden, channel, channel)
 	}
 	rules, err := h.Store.Rules(r.Context())
 	if err != nil {
@@ -79,7 +79,7 @@ func (h FormHandler) checkRoleLimit(r *http.Request, channel string, services []
 			}
 		}
 		if !isMember && foreign != "" {
-			return fmt.Errorf("%w %q, which has the service %s; leave the service out, or ask an operator of that channel to remove it there", pages.ErrChannelForbidden, foreign, service)
+			return textForeignService.NewError(pages.ErrChannelForbidden, foreign, service)
 		}
 	}
 	return nil

@@ -7,10 +7,12 @@ import (
 	"fmt"
 	"html/template"
 	"net/http"
+	"strings"
 
 	"golang.org/x/text/language"
 
 	"github.com/bluegreen-go/bluegreen/control/internal/message"
+	"github.com/bluegreen-go/bluegreen/control/internal/phrase"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -90,7 +92,21 @@ func (c *Catalog) Translate(m message.Message) string {
 // Message renders a message in the language of the catalog. It marks a message without a translation
 // as English, for screen readers.
 func (c *Catalog) Message(m message.Message) template.HTML {
+	return c.render(m.Translate(c.Messages))
+}
+
+// Line is like [Catalog.Message], but joins the lines of the text.
+func (c *Catalog) Line(m message.Message) template.HTML {
 	text, isTranslated := m.Translate(c.Messages)
+	return c.render(joinLines(text), isTranslated)
+}
+
+// ErrorLine returns an error as one line of plain text in the language of the catalog.
+func (c *Catalog) ErrorLine(err error) string { return joinLines(c.Translate(phrase.OfError(err))) }
+
+func joinLines(text string) string { return strings.Join(strings.Fields(text), " ") }
+
+func (c *Catalog) render(text string, isTranslated bool) template.HTML {
 	out := string(WithTimes(text))
 	if !isTranslated && text != "" && c.Lang != Languages[0] {
 		out = `<span lang="en">` + out + "</span>"

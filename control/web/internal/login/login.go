@@ -8,7 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/control/view"
 	"github.com/bluegreen-go/bluegreen/control/web/internal/auth"
 	"github.com/bluegreen-go/bluegreen/control/web/internal/pages"
 )
@@ -79,7 +78,7 @@ func (h *Handlers) SignInWithToken(w http.ResponseWriter, r *http.Request) {
 func (h *Handlers) RedirectToProvider(w http.ResponseWriter, r *http.Request) {
 	address, state, err := h.Provider.Begin(r.Context())
 	if err != nil {
-		h.Writer.ShowErrorDetails(w, r, http.StatusBadGateway, pages.Failure{Text: "error.failed", Detail: view.Line(err), ReturnURL: "/login"})
+		h.Writer.ShowErrorDetails(w, r, http.StatusBadGateway, pages.Failure{Text: "error.failed", Cause: err, ReturnURL: "/login"})
 		return
 	}
 	h.Authenticator.Cookies.Set(w, r, loginCookie, url.QueryEscape(state)+"|"+url.QueryEscape(pages.SafeRedirectPath(r.FormValue("back"))), loginCookieLifetime, http.SameSiteLaxMode)
@@ -105,7 +104,7 @@ func (h *Handlers) HandleProviderCallback(w http.ResponseWriter, r *http.Request
 	switch {
 	case err != nil:
 		h.Audit.Record(r, "sign-in refused", slog.Any("error", err))
-		h.Writer.ShowErrorDetails(w, r, http.StatusForbidden, pages.Failure{Text: "error.failed", Detail: view.Line(err), ReturnURL: "/login"})
+		h.Writer.ShowErrorDetails(w, r, http.StatusForbidden, pages.Failure{Text: "error.failed", Cause: err, ReturnURL: "/login"})
 	case u.Role == auth.NoRole || u.Name == "":
 		h.Audit.Record(r, "sign-in refused")
 		h.writeForm(w, r, http.StatusForbidden, "login.unknown")

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"net/http"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/control/run"
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/control/view"
@@ -15,20 +16,20 @@ import (
 // Errors of actions that [Writer.ShowActionError] knows.
 var (
 	// ErrBadInput is returned for a form with a value that the page does not offer.
-	ErrBadInput = errors.New("invalid form value")
+	ErrBadInput = message.Declare("form.bad-input", "invalid form value").NewError()
 	// ErrPlanForbidden is returned for a plan that the user may not begin.
-	ErrPlanForbidden = errors.New("the user may not begin a plan that executes commands or sends requests")
+	ErrPlanForbidden = message.Declare("form.plan-forbidden", "the user may not begin a plan that executes commands or sends requests").NewError()
 	// ErrUnapproved is returned for a form that would give a service to a stored script without approval.
-	ErrUnapproved = errors.New("services without approval")
+	ErrUnapproved = message.Declare("form.unapproved", "services without approval").NewError()
 	// ErrChannelForbidden is returned for a form that concerns a channel outside the user's role.
-	ErrChannelForbidden = errors.New("the user may not operate the channel")
+	ErrChannelForbidden = message.Declare("form.channel-forbidden", "the user may not operate the channel").NewError()
 )
 
 // Failure is the data of an error page.
 type Failure struct {
 	Text         string // the name of a text in package i18n
-	Detail       string // the original error, in English
-	NewerChanges []string
+	Cause        error  // nil if Text says everything
+	NewerChanges []message.Message
 	ReturnURL    string
 }
 
@@ -50,16 +51,13 @@ func (pw *Writer) ShowErrorDetails(w http.ResponseWriter, r *http.Request, statu
 // page was rendered, the page lists the changes.
 func (pw *Writer) ShowActionError(w http.ResponseWriter, r *http.Request, err error) {
 	err = view.ExplainMissing(r.Context(), pw.store, r.PathValue("channel"), err)
-	f := Failure{Text: "error.failed", Detail: view.Line(err), ReturnURL: render.ChannelPath(r.PathValue("channel"))}
+	f := Failure{Text: "error.failed", Cause: err, ReturnURL: render.ChannelPath(r.PathValue("channel"))}
 	status := http.StatusConflict
 	moved, isMoved := errors.AsType[*run.MovedError](err)
 	_, forbidden := errors.AsType[*store.RuleError](err)
 	switch {
 	case isMoved:
-		f.Text, f.Detail = "error.moved", ""
-		for _, c := range moved.Since {
-			f.NewerChanges = append(f.NewerChanges, c.String())
-		}
+		f.Text, f.Cause, f.NewerChanges = "error.moved", nil, moved.Messages()
 	case errors.Is(err, sdk.ErrConflict):
 		f.Text = "error.conflict"
 	case errors.Is(err, ErrChannelForbidden):
@@ -69,7 +67,7 @@ func (pw *Writer) ShowActionError(w http.ResponseWriter, r *http.Request, err er
 	case errors.Is(err, run.ErrUnchanged):
 		f.Text = "error.unchanged"
 	case errors.Is(err, ErrPlanForbidden):
-		f.Text, f.Detail, status = "begin.barred", "", http.StatusForbidden
+		f.Text, f.Cause, status = "begin.barred", nil, http.StatusForbidden
 	case errors.Is(err, run.ErrIllegal), errors.Is(err, run.ErrRuns), errors.Is(err, store.ErrOperatorRequired), errors.Is(err, run.ErrNoRelease), errors.Is(err, run.ErrNoReason), forbidden:
 		f.Text = "error.illegal"
 	case errors.Is(err, ErrBadInput):

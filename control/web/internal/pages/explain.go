@@ -24,7 +24,7 @@ type explainView struct {
 	Channels    []string
 	Question    view.Question
 	Answers     []answerView
-	Problem     string
+	Problem     error
 }
 
 // answerView is an explanation with its decision as text.
@@ -52,7 +52,7 @@ func (h *ExplainHandler) Show(w http.ResponseWriter, r *http.Request) {
 	if out.IsConnected && (out.Question.Channel != "" || out.Question.To != "") {
 		answers, err := h.ExplainCalls(r.Context(), out.Question)
 		if err != nil {
-			out.Problem, status = view.Line(err), http.StatusUnprocessableEntity
+			out.Problem, status = err, http.StatusUnprocessableEntity
 		}
 		for _, e := range answers {
 			out.Answers = append(out.Answers, newAnswerView(v, e))

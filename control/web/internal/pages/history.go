@@ -51,7 +51,7 @@ func (h *HistoryHandler) Show(w http.ResponseWriter, r *http.Request) {
 	all, err := view.History(r.Context(), h.Store, name)
 	releases, listErr := run.NewRunner(h.Store).Releases(r.Context(), name)
 	if err := cmp.Or(err, listErr); err != nil {
-		h.Writer.ShowErrorDetails(w, r, http.StatusBadGateway, Failure{Text: "error.nacos", Detail: view.Line(err)})
+		h.Writer.ShowErrorDetails(w, r, http.StatusBadGateway, Failure{Text: "error.nacos", Cause: err})
 		return
 	}
 	v := h.Writer.Views(r)

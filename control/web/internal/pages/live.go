@@ -2,6 +2,7 @@ package pages
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"html/template"
 	"net/http"
@@ -64,7 +65,7 @@ func (l *LiveHandler) ShowRelease(w http.ResponseWriter, r *http.Request) {
 	}
 	if s.Channel(k.Channel) == nil {
 		if s.Problem != "" {
-			l.Writer.ShowErrorDetails(w, r, http.StatusBadGateway, Failure{Text: "error.nacos", Detail: s.Problem})
+			l.Writer.ShowErrorDetails(w, r, http.StatusBadGateway, Failure{Text: "error.nacos", Cause: errors.New(s.Problem)})
 			return
 		}
 		l.Writer.ShowActionError(w, r, fmt.Errorf("channel %s: %w", k.Channel, store.ErrNotFound))

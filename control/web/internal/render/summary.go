@@ -10,6 +10,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/gate"
 	"github.com/bluegreen-go/bluegreen/control/internal/cause"
 	"github.com/bluegreen-go/bluegreen/control/internal/message"
+	"github.com/bluegreen-go/bluegreen/control/internal/phrase"
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/control/run"
 	"github.com/bluegreen-go/bluegreen/control/timeline"
@@ -142,7 +143,11 @@ func (v *Views) fillFromTimeline(n *summaryView, rec *run.Record, t *timeline.Ti
 		n.ManualMoves[i].IsRecommended = n.ManualMoves[i].IsRecommended && t.Next.Command == ""
 	}
 	if !showsReasonAsVerdict(rec, t) {
-		n.Reason = v.Translate(t.ReasonText)
+		reason := t.ReasonText
+		if rec.State.Status == run.Failed { // the reason for another status may come from an operator
+			reason = phrase.InError(reason)
+		}
+		n.Reason = v.Translate(reason)
 	}
 	step, isInProgress := t.Present()
 	if !isInProgress {

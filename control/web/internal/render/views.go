@@ -8,6 +8,7 @@ import (
 	"net/url"
 	"strings"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/phrase"
 	"github.com/bluegreen-go/bluegreen/control/web/internal/i18n"
 	"github.com/bluegreen-go/bluegreen/control/web/internal/live"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -34,6 +35,8 @@ func Load() (map[string]*Views, error) {
 		v.Templates, err = template.New(lang).Funcs(template.FuncMap{
 			"t": w.Text, "time": i18n.Time, "color": w.Color, "path": url.PathEscape,
 			"message": w.Message, "times": i18n.WithTimes, "duration": v.formatDuration,
+			"error": phrase.OfError, "inerror": phrase.InError, "problem": phrase.Problem, "line": w.Line,
+			"note": phrase.Note, "difference": phrase.Difference, "job": phrase.Job, "routing": phrase.Routing, "reason": phrase.Reason,
 			"rowid": rowID, "tab": newSelectedTab, "move": v.MoveTitle, "moveeffect": v.moveEffect, "blocked": v.blockerTitle,
 			"both": func() []sdk.Color { return sdk.Colors[:] }, "add": func(a, b int) int { return a + b },
 		}).ParseFS(templateFiles, "templates/*.html")

@@ -2,8 +2,6 @@ package state
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"sync"
 	"time"
 
@@ -75,11 +73,11 @@ const (
 
 var (
 	// ErrBusy is returned while another operation runs in the channel.
-	ErrBusy = errors.New("another operation is in progress in the channel; wait for it or stop it")
+	ErrBusy = message.Declare("operation.busy", "another operation is in progress in the channel; wait for it or stop it").NewError()
 	// errAborted ends an operation that an abort replaces.
-	errAborted = errors.New("the operation was interrupted by an abort")
+	errAborted = message.Declare("operation.interrupted", "the operation was interrupted by an abort").NewError()
 	// errStopped ends a wait that an operator stops.
-	errStopped = errors.New("the operation was stopped")
+	errStopped = message.Declare("operation.stopped", "the operation was stopped").NewError()
 )
 
 // maxResultDisplayTime is the longest time for which the channel's page shows the end of an operation.
@@ -148,8 +146,8 @@ func (o *Operations) Stop(channel string, number int64, by string) error {
 	defer o.mu.Unlock()
 	now, ok := o.byChannel[channel]
 	if !ok || now.Number != number || !now.MayStop() {
-		return fmt.Errorf("stop: %w: the operation has already ended", run.ErrIllegal)
+		return textAlreadyEnded.NewError(run.ErrIllegal)
 	}
-	now.Cancel(fmt.Errorf("%w by %s", errStopped, by))
+	now.Cancel(textStoppedBy.NewError(errStopped, by))
 	return nil
 }
