@@ -40,8 +40,8 @@ func startGateway(t *testing.T, channels ...*sdk.Channel) *bluegreen.App {
 	return app
 }
 
-// routers returns handlers that give call the context which their framework offers.
-func routers(call func(context.Context)) map[string]http.Handler {
+// ownRouters returns handlers that give call the context which their framework offers.
+func ownRouters(call func(context.Context)) map[string]http.Handler {
 	gin.SetMode(gin.ReleaseMode)
 	ginRouter, echoRouter := gin.New(), echo.New()
 	ginRouter.GET("/", func(c *gin.Context) { call(c) })
@@ -79,13 +79,13 @@ func wantPlainServers(t *testing.T, app *bluegreen.App, name string, want ...los
 }
 
 func TestOwnHTTPServerIsNamedIfItMakesCalls(t *testing.T) {
-	for name := range routers(nil) {
+	for name := range ownRouters(nil) {
 		synctest.Test(t, func(t *testing.T) {
 			app := startGateway(t)
-			router := routers(func(ctx context.Context) { app.Tracer().StartCall(ctx, "stock", nil) })[name]
+			router := ownRouters(func(ctx context.Context) { app.Tracer().StartCall(ctx, "stock", nil) })[name]
 			getEverySecond(t, app.Tracer().Middleware()(router))
 			getEverySecond(t, http.HandlerFunc(pprof.Cmdline))
-			getEverySecond(t, routers(func(ctx context.Context) {
+			getEverySecond(t, ownRouters(func(ctx context.Context) {
 				ctx, _ = app.Tracer().Start(ctx, nil)
 				app.Tracer().StartCall(ctx, "stock", nil)
 			})[name])
