@@ -201,19 +201,54 @@ func TestErrorsInTheCodeHaveTranslations(t *testing.T) {
 	}
 }
 
-// readErrorFormats returns the literal texts that a file passes to fmt.Errorf and errors.New.
+// The panel shows the errors of these files when a document is damaged, or a server or a process has a fault.
+func TestFaultsInTheCodeHaveTranslations(t *testing.T) {
+	samples := strings.NewReplacer("%q", `"X"`, "%d", "1", "%s", "X", "%v", "X", "%w", "X", "colour %s", "colour blue")
+	zh := loadChinese(t)
+	for folder, files := range map[string]string{
+		"sdk":                        "channel entry parse pass rings rules state",
+		"sdk/condition":              "agent condition leaf window",
+		"sdk/nacos":                  "abilities agents codec list originals publish selftest watchagents writable",
+		"control/internal/documents": "history history_archive",
+		"control/internal/roster":    "document pages roster",
+		"internal/follow":            "revision",
+		"internal/nacos":             "configclient/errors naming/naming naming/request",
+		"internal/promquery":         "promquery",
+		"internal/rocketmq/remoting": "client cluster conn existence nameservers",
+		"tracing":                    "text",
+	} {
+		var formats []string
+		for file := range strings.FieldsSeq(files) {
+			formats = append(formats, readErrorFormats(t, filepath.Join("../..", folder, file+".go"))...)
+		}
+		if len(formats) == 0 {
+			t.Errorf("%s has no errors: the test does not fit the code", folder)
+		}
+		// A text that begins with %w continues another error. Its words are checked in package phrase.
+		for _, format := range slices.DeleteFunc(formats, func(f string) bool { return strings.HasPrefix(f, "%w") }) {
+			wantNoEnglish(t, folder+": "+format, zh.ErrorLine(errors.New(samples.Replace(format))))
+		}
+	}
+}
+
+// readErrorFormats returns the literal texts that a file passes to fmt.Errorf, errors.New and the validator of the SDK.
 func readErrorFormats(t *testing.T, path string) (formats []string) {
 	t.Helper()
 	file, err := parser.ParseFile(token.NewFileSet(), path, nil, parser.SkipObjectResolution)
 	if err != nil {
 		t.Fatal(err)
 	}
+	formatPositions := map[string]int{"fmt.Errorf": 0, "errors.New": 0, "v.check": 2}
 	for node := range ast.Preorder(file) {
 		call, isCall := node.(*ast.CallExpr)
-		if !isCall || !slices.Contains([]string{"fmt.Errorf", "errors.New"}, types.ExprString(call.Fun)) {
+		if !isCall {
 			continue
 		}
-		if literal, isLiteral := call.Args[0].(*ast.BasicLit); isLiteral {
+		position, hasFormat := formatPositions[types.ExprString(call.Fun)]
+		if !hasFormat {
+			continue
+		}
+		if literal, isLiteral := call.Args[position].(*ast.BasicLit); isLiteral {
 			format, _ := strconv.Unquote(literal.Value) // the parser has checked it
 			formats = append(formats, format)
 		}

@@ -7,6 +7,7 @@ package phrase
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -20,9 +21,15 @@ var (
 	routingPatterns    = message.NewPatterns(routing)
 	reasonPatterns     = message.NewPatterns(reasons)
 	jobPatterns        = message.NewPatterns(jobs)
-	errorPatterns      = message.NewPatterns(slices.Concat(values, documents, obstacles, warnings, pods, signIn, differences, prefixes))
+	errorPatterns      = message.NewPatterns(slices.Concat(
+		problemLists, values, documents, obstacles, warnings, pods, signIn, differences, damage, rules, reports, carried, nacos, queries, brokers, prefixes))
+	subscriptionPatterns = message.NewPatterns(subscriptions)
+
+	// nextSubscriptionProblem matches a separator and the subject that follows it.
+	nextSubscriptionProblem = regexp.MustCompile(`; \S+(, group \S+| on \S+ \[\S+\])?: `)
 
 	textWithReason = message.Declare("note.with-reason", "%s: %s")
+	textWithNext   = message.Declare("subscription.with-next", "%s; %s")
 )
 
 // Note returns the note of a revision. The reason that an operator has added stays as it is.
@@ -55,6 +62,15 @@ func Reason(reason any) message.Message { return reasonPatterns.Recognize(fmt.Sp
 
 // Job returns the reason why no process runs a job.
 func Job(text string) message.Message { return jobPatterns.Recognize(text) }
+
+// Subscription returns the problems of a subscription, which are joined by semicolons.
+func Subscription(text string) message.Message {
+	at := nextSubscriptionProblem.FindStringIndex(text)
+	if at == nil {
+		return subscriptionPatterns.Recognize(text)
+	}
+	return textWithNext.New(subscriptionPatterns.Recognize(text[:at[0]]), Subscription(text[at[0]+len("; "):]))
+}
 
 // Problem returns the text of an error, a warning or a wait.
 func Problem(text string) message.Message { return errorPatterns.Recognize(text) }

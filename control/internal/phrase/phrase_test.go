@@ -34,14 +34,21 @@ func readSources(t *testing.T, folders string) string {
 // A text that is reworded without its pattern would silently become English in the panel.
 func TestPatternsHaveTheWordsOfTheirSources(t *testing.T) {
 	// Code composes its texts at verbs, at punctuation and at these words.
-	seams := regexp.MustCompile(`%\+?[a-z%]|[:;,()]|\bwant\b|sign-in refused|blue and green|blue or green|true or false`)
+	seams := regexp.MustCompile(`%\+?[a-z%]|[:;,()]|\bwant\b|sign-in refused|blue and green|blue or green|true or false|list jobs`)
 	for folders, formats := range map[string][]message.Format{
 		"control/store/internal/*":    notes,
 		"control/internal/difference": differences,
 		"control/view":                routing,
-		"cmd/bluegreen/internal/jobstatus cmd/*/internal/*/jobs":  jobs,
-		"controller/internal/*":                                   pods,
-		"control/web/oidc":                                        signIn,
+		"cmd/bluegreen/internal/jobstatus cmd/*/internal/*/jobs":                      jobs,
+		"controller/internal/*":                                                       pods,
+		"sdk sdk/condition control/store/internal/lists":                              rules,
+		"control/internal/documents control/internal/roster internal/javarule mq job": damage,
+		"sdk sdk/nacos internal/follow":                                               slices.Concat(reports, problemLists),
+		"tracing":                                                                     carried,
+		"sdk sdk/nacos internal/nacos/* job/nacos control/internal/documents cmd/bluegreen/sources": nacos,
+		"internal/promquery control/internal/outbound":                                              queries,
+		"mq/handover mq/rmq internal/rocketmq/remoting":                                             slices.Concat(brokers, subscriptions),
+		"control/web/oidc": signIn,
 		"internal/input/* sdk sdk/condition control/batch */plan": slices.Concat(values, documents),
 		"sdk internal/* control/web/internal/access control/run control/run/internal/* control/store/internal/* control/view control/gate control/notify": slices.Concat(obstacles, warnings),
 	} {

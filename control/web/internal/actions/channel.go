@@ -10,7 +10,6 @@ import (
 	"strings"
 
 	"github.com/bluegreen-go/bluegreen/control/store"
-	"github.com/bluegreen-go/bluegreen/control/view"
 	"github.com/bluegreen-go/bluegreen/control/web/internal/auth"
 	"github.com/bluegreen-go/bluegreen/control/web/internal/pages"
 	"github.com/bluegreen-go/bluegreen/control/web/internal/render"
@@ -69,7 +68,7 @@ func (h *ChannelHandler) writeForm(w http.ResponseWriter, r *http.Request, c cha
 	var registered []string
 	if h.RegisteredServices != nil {
 		if registered, err = h.RegisteredServices(r.Context()); err != nil {
-			c.RegistryError = view.Line(err)
+			c.RegistryError = err.Error()
 		}
 	}
 	c.Services, c.OtherServices = listServiceChoices(known, registered, chosen, c.Channel, rules.Channels())

@@ -31,13 +31,13 @@ func (p *Poller) Poll(ctx context.Context) *Snapshot {
 	defer cancel()
 	rules, err := p.store.Rules(ctx)
 	if err != nil {
-		s.Problem = view.Line(err)
+		s.Problem = err.Error()
 		return s
 	}
 	isActive := slices.ContainsFunc(rules.Channels(), (*sdk.Channel).IsActive)
 	p.externalLoads = recentExternalLoads(p.loads.latestResult(background, &p.sourceCalls, isActive), s.StartedAt)
 	for _, problem := range rules.Problems() {
-		s.InvalidDocuments = append(s.InvalidDocuments, view.Line(problem.Err))
+		s.InvalidDocuments = append(s.InvalidDocuments, problem.Err.Error())
 	}
 	shown := slices.DeleteFunc(slices.Clone(rules.Channels()), func(ch *sdk.Channel) bool { return !ch.IsActive() && !p.isSubjectRequested(SubjectChannel+ch.Name) })
 	reports := sync.OnceValues(func() ([]sdk.Report, error) {
@@ -63,7 +63,7 @@ func (p *Poller) readChannel(ctx context.Context, doc *sdk.Channel, isShown bool
 		delete(p.watchers, doc.Name)
 		rec, err := run.NewRunner(p.store).Get(ctx, doc.Name)
 		if err != nil && !errors.Is(err, run.ErrNoRelease) {
-			c.Problem = view.Line(err)
+			c.Problem = err.Error()
 		}
 		c.Release = rec
 		return c
@@ -76,7 +76,7 @@ func (p *Poller) readChannel(ctx context.Context, doc *sdk.Channel, isShown bool
 	all, unreadable := reporting.ScopeOf(doc).Select(reports())
 	board, err := w.LookWith(ctx, all, unreadable)
 	if err != nil {
-		c.Problem = view.Line(err)
+		c.Problem = err.Error()
 		return c
 	}
 	c.Doc, c.Board, c.Release, c.Problem = board.Channel, board, board.Release, board.Unattended

@@ -67,7 +67,7 @@ func (r *sourceCache[T]) refresh(ctx context.Context) {
 	now := Result[T]{IsConnected: true, HasData: true, ReadAt: time.Now()}
 	var err error
 	if now.Value, err = r.read(ctx); err != nil {
-		now.Problem = view.Line(err)
+		now.Problem = err.Error()
 	}
 	r.mu.Lock()
 	isFirst := !r.lastResult.HasData
