@@ -235,7 +235,8 @@ public final class Caller {
         }
 
         synchronized void error(String text) {
-            count(errors, text.substring(0, Math.min(text.length(), 300)));
+            // Dubbo names the cause last, after about 300 characters, and Tally.GivenUp reads it.
+            count(errors, text.substring(0, Math.min(text.length(), 1000)));
         }
 
         private static void count(Map<String, long[]> counts, String text) {
