@@ -87,6 +87,8 @@ func TestChinesePagesTranslateFaultsOfSources(t *testing.T) {
 func TestFaultsOfServersAreTranslatedExceptTheirOwnWords(t *testing.T) {
 	zh := loadChinese(t)
 	for text, want := range map[string]string{
+		"invalid RocketMQ name servers (--name-server, NAMESRV_ADDR): no address is configured":          "RocketMQ 的 NameServer 地址（--name-server、NAMESRV_ADDR）有误：没有配置地址",
+		"--mq-tls-ca: my ca.pem contains no certificate in the PEM format":                               "--mq-tls-ca：my ca.pem 里没有 PEM 格式的证书",
 		"it has a beta release in Nacos; publish or stop the beta first":                                 "它在 Nacos 里有 Beta 发布；请先正式发布或停止 Beta",
 		"publish document a: Nacos answers but cannot write: its database is read-only":                  "写入配置 a：Nacos 有响应，但无法写入：它的数据库是只读的",
 		"nacos: failed to load a from h:1: Nacos throttles requests: Tps Flow restricted":                "从 Nacos（h:1）读取 a 失败：Nacos 正在限流：Tps Flow restricted",

@@ -6,6 +6,8 @@ import "github.com/bluegreen-go/bluegreen/control/internal/message"
 var brokers = []message.Format{
 	message.Declare("broker.rules", "failed to read the rules: %v"),
 	message.Declare("broker.reports", "failed to read the reports of the processes: %v"),
+	message.Declare("broker.flag", "invalid RocketMQ name servers (--name-server, NAMESRV_ADDR): %v"),
+	message.Declare("broker.certificate", "--mq-tls-ca: %+v contains no certificate in the PEM format"),
 	message.Declare("broker.needs-name-server", "RocketMQ needs a name server: %v"),
 	message.Declare("broker.no-address", "no address is configured"),
 	message.Declare("broker.no-name-server", "no name server is configured"),

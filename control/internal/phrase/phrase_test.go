@@ -47,7 +47,7 @@ func TestPatternsHaveTheWordsOfTheirSources(t *testing.T) {
 		"tracing":                                                                     carried,
 		"sdk sdk/nacos internal/nacos/* job/nacos control/internal/documents cmd/bluegreen/sources": nacos,
 		"internal/promquery control/internal/outbound":                                              queries,
-		"mq/handover mq/rmq internal/rocketmq/remoting":                                             slices.Concat(brokers, subscriptions),
+		"mq/handover mq/rmq internal/rocketmq/remoting cmd/bluegreen/internal/connect":              slices.Concat(brokers, subscriptions),
 		"control/web/oidc": signIn,
 		"internal/input/* sdk sdk/condition control/batch */plan": slices.Concat(values, documents),
 		"sdk internal/* control/web/internal/access control/run control/run/internal/* control/store/internal/* control/view control/gate control/notify": slices.Concat(obstacles, warnings),
