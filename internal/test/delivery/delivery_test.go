@@ -195,7 +195,7 @@ func (s *shop) check(t *testing.T, row row, send, call invoker) {
 	want.canceledCalls += row.canceledCalls
 	eventually.NoError(t, "the process counts the request", func() error {
 		if got := s.counts(); got != want {
-			return fmt.Errorf("got %+v, want %+v; the client got the error %q", got, want, fmt.Sprint(err)) //nolint:errorlint // err may be nil
+			return fmt.Errorf("got %+v, want %+v; the client got the error %q", got, want, fmt.Sprint(err))
 		}
 		return nil
 	})
