@@ -141,7 +141,7 @@ linters:
         linters: [staticcheck]
         text: SA1004
       # Helpers of tests take what a next test will want to say.
-      - path: ^(devstack/conformance|internal/test/dubbotest|internal/test/regsuite)/
+      - path: ^(internal/test/nacosconformance|internal/test/dubbotest|internal/test/regsuite)/
         linters: [unparam]
       # RPC methods return errors because callers expect them.
       - path: ^(examples|internal/test/readme)/

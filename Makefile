@@ -39,7 +39,7 @@ NACOS_SDK ?= latest
 GRPC_GO ?= latest
 
 # These packages and their tests start no goroutine, so the race detector would only slow them down.
-SEQUENTIAL := sdk/condition|internal/input/[a-z]+
+SEQUENTIAL := internal/rules/condition|internal/input/[a-z]+
 VERDICT_SIMULATIONS := VerdictsUnderProductionConditions|AbortRatesOfSimulatedReleases|EdgesOfRetests|LuckyRetest|HealthVerdictForEachScenario|SickHost(Explains|DoesNotHide)|VerdictNamesTheChain|CodeThatIsThreeTimes|ColdCacheIsNot
 SEQUENTIAL_TESTS := ^Test(Model(RollsBack|KeepsInvariants|Finds)|$(VERDICT_SIMULATIONS))
 
@@ -60,7 +60,7 @@ RACE := -race -gcflags=go.yaml.in/yaml/v3=-race=false -vet=off -p 4 -timeout 40m
 ONE_THREAD := -cpu 1
 FAKE_TIME = $(GO) list -test -f '{{.ImportPath}} {{.Deps}}' ./... | sed -n 's,^\([^ ]*\)\.test .*testing/synctest.*,\1,p'
 
-SLOWEST := ./control/run ./control/run/internal/record ./control/gate ./mq/rmq
+SLOWEST := ./internal/control/release ./internal/control/release/record ./internal/control/verdict ./mq/rmq
 
 # The tests that call tier.Processes, in the folders IN but not in EXCEPT.
 IN ?= .
@@ -122,7 +122,7 @@ upstream: ## The adapters with the newest dubbo-go, nacos-sdk-go and grpc-go, th
 	cp go.mod bin/upstream.mod && cp go.sum bin/upstream.sum
 	$(GO) get $(DIRECT_REQUIREMENTS:%=%@upgrade)
 	$(GO) build ./...
-	$(GO) test -vet=off -count=1 -run 'Query|EachKindOfGate' ./internal/promquery ./control/gate
+	$(GO) test -vet=off -count=1 -run 'Query|EachKindOfGate' ./internal/control/verdict/promquery ./internal/control/verdict
 
 # These flags change Go's runtime, so that a seed replays its run. They are empty where that is impossible.
 REPLAY_FLAGS = $(GO) run ./internal/test/replay/overlay bin/overlay

@@ -1,7 +1,5 @@
 // Package bluegreen is for services: it lets a service take part in blue-green releases.
 //
-// This package is stable: it stays compatible, and still gets new features.
-//
 //	app, err := bluegreen.Start("seat") // before dubbo.NewInstance
 //	if err != nil {
 //		return err
@@ -41,9 +39,9 @@ import (
 
 	"go.opentelemetry.io/otel/metric"
 
-	"github.com/bluegreen-go/bluegreen/internal/fatal"
-	"github.com/bluegreen-go/bluegreen/internal/meters"
-	"github.com/bluegreen-go/bluegreen/internal/selfreport"
+	"github.com/bluegreen-go/bluegreen/internal/process/fatal"
+	"github.com/bluegreen-go/bluegreen/internal/process/meters"
+	"github.com/bluegreen-go/bluegreen/internal/report/selfreport"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 	"github.com/bluegreen-go/bluegreen/tracing"

@@ -9,7 +9,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// adapterHost gives adapters access to the app, see package internal/attach.
+// adapterHost gives adapters access to the app, see package internal/process/attach.
 type adapterHost struct{ app *App }
 
 // Tracer returns the tracer of the process.

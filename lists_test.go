@@ -7,15 +7,15 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/rules/condition"
 	"github.com/bluegreen-go/bluegreen/internal/test/sdktest"
 	"github.com/bluegreen-go/bluegreen/sdk"
-	"github.com/bluegreen-go/bluegreen/sdk/condition"
 	"github.com/bluegreen-go/bluegreen/sdk/line"
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
 func TestEachListIsDownloadedAtMostOnce(t *testing.T) {
-	isFriend := []sdk.Condition{{Attribute: "user", List: "friends"}}
+	isFriend := []condition.Condition{{Attribute: "user", List: "friends"}}
 	channel := &sdk.Channel{
 		APIVersion: sdk.APIVersion, Name: "shop", Revision: 1, State: sdk.Active, Services: []string{"stock"},
 		Share: sdk.Both(50), Stage: sdk.Both(sdk.Full), WhenEmpty: sdk.UseOther,

@@ -10,7 +10,8 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/input/value"
-	"github.com/bluegreen-go/bluegreen/internal/inventory"
+	"github.com/bluegreen-go/bluegreen/internal/report/inventory"
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 )
@@ -149,7 +150,7 @@ func (l *locator) gatherEvidence(all []*candidate) {
 
 // findChannel returns the evidence in the rules of a location.
 func findChannel(ctx context.Context, rules sdk.Source, service string) (evidence, error) {
-	text, err := rules.Load(ctx, sdk.IndexDataID)
+	text, err := rules.Load(ctx, catalog.Index)
 	if err != nil || text == "" {
 		return 0, err
 	}

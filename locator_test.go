@@ -8,7 +8,8 @@ import (
 	"testing"
 
 	"github.com/bluegreen-go/bluegreen/devstack"
-	"github.com/bluegreen-go/bluegreen/internal/inventory"
+	"github.com/bluegreen-go/bluegreen/internal/report/inventory"
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
@@ -52,7 +53,7 @@ func plant(t *testing.T, server *devstack.Server, namespace, what string) {
 	document, err := ch.Document()
 	index, _ := sdk.Render(&sdk.Index{APIVersion: sdk.APIVersion, Revision: 1, Channels: map[string]int64{"shop": 1}})
 	space := server.Namespace(namespace)
-	if err := errors.Join(err, space.Publish(sdk.Group, sdk.ChannelDataID("shop"), document), space.Publish(sdk.Group, sdk.IndexDataID, index)); err != nil {
+	if err := errors.Join(err, space.Publish(sdk.Group, sdk.ChannelDataID("shop"), document), space.Publish(sdk.Group, catalog.Index, index)); err != nil {
 		t.Fatal(err)
 	}
 }

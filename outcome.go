@@ -4,7 +4,7 @@ import (
 	"context"
 	"net/http"
 
-	"github.com/bluegreen-go/bluegreen/internal/census"
+	"github.com/bluegreen-go/bluegreen/internal/report/census"
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 

@@ -13,6 +13,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/bluegreen-go/bluegreen/devstack"
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/internal/test/dubbotest"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -83,7 +84,7 @@ func publishRules(t testing.TB, dev *devstack.Server, group string, channels ...
 		index.Channels[ch.Name] = ch.Revision
 		put(sdk.ChannelDataID(ch.Name), ch)
 	}
-	put(sdk.IndexDataID, index)
+	put(catalog.Index, index)
 }
 
 const (

@@ -21,6 +21,7 @@ import (
 	"github.com/apache/rocketmq-client-go/v2/rlog"
 
 	brokers "github.com/bluegreen-go/bluegreen/devstack/rocketmq"
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/mq/rmq"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -126,7 +127,7 @@ func startSDKConsumer(spec consumerSpec, handle rmq.Handler) error {
 	if err != nil {
 		return err
 	}
-	source.Put(mq.DataID, spec.History)
+	source.Put(catalog.Migrations, spec.History)
 	client, err := sdk.NewClient(sdk.Identity{Service: sdkConsumerGroup, Color: sdk.Green}, source, sdk.WithLastGoodFile(""))
 	if err != nil {
 		return err

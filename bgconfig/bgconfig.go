@@ -1,8 +1,6 @@
 // Package bgconfig is for services: it lets a release change the configuration that they read from
 // Nacos, one colour at a time.
 //
-// This package is young: it stays compatible and still gets new features, but is less proven than the stable ones.
-//
 //	configs = bgconfig.Wrap(app, configs)                          // a client of nacos-sdk-go
 //	doc, err := bgconfig.Open(app, "DEFAULT_GROUP", "order.yaml") // all other readers
 //
@@ -19,8 +17,8 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/bluegreen-go/bluegreen/internal/appconfig"
 	"github.com/bluegreen-go/bluegreen/internal/input/value"
+	"github.com/bluegreen-go/bluegreen/internal/report/appconfig"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 )

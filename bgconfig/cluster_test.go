@@ -17,9 +17,11 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/v2/clients/config_client"
 	"github.com/nacos-group/nacos-sdk-go/v2/vo"
 
-	"github.com/bluegreen-go/bluegreen/control/run"
-	"github.com/bluegreen-go/bluegreen/control/store"
-	"github.com/bluegreen-go/bluegreen/internal/appconfig"
+	"github.com/bluegreen-go/bluegreen/internal/control/release"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/report/appconfig"
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/internal/test/leakcheck"
 	"github.com/bluegreen-go/bluegreen/internal/test/sdktest"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -189,8 +191,8 @@ func (c *cluster) check(_, _, content string) error {
 	return nil
 }
 
-// Deploy implements run.Deployer.
-func (c *cluster) Deploy(_ context.Context, d run.Deployment) error {
+// Deploy implements steps.Deployer.
+func (c *cluster) Deploy(_ context.Context, d record.Deployment) error {
 	time.Sleep(10 * time.Second) // the running process has time to see the pin
 	if d.Restore {
 		return c.start(d.Color, "v1")
@@ -198,12 +200,12 @@ func (c *cluster) Deploy(_ context.Context, d run.Deployment) error {
 	return c.start(d.Color, "v2")
 }
 
-func (c *cluster) runner(opts ...run.Option) *run.Runner {
-	return run.NewRunner(c.store, append(opts, run.WithDeployer(c), run.WithFailFast(true), run.WithPoll(time.Second), run.WithLogger(slog.New(slog.DiscardHandler)))...)
+func (c *cluster) runner(opts ...release.Option) *release.Runner {
+	return release.NewRunner(c.store, append(opts, release.WithDeployer(c), release.WithFailFast(true), release.WithPoll(time.Second), release.WithLogger(slog.New(slog.DiscardHandler)))...)
 }
 
-func (c *cluster) runnerWith(content string) *run.Runner {
-	return c.runner(run.WithConfigFiles("", map[string]string{"f": content}))
+func (c *cluster) runnerWith(content string) *release.Runner {
+	return c.runner(release.WithConfigFiles("", map[string]string{"f": content}))
 }
 
 const (
@@ -224,7 +226,7 @@ func (c *cluster) begin(content, fields string) {
 }
 
 // runTo runs the release until it stops, and checks its status and reason.
-func (c *cluster) runTo(status run.Status, why string) {
+func (c *cluster) runTo(status record.Status, why string) {
 	c.t.Helper()
 	ctx, cancel := context.WithTimeout(c.t.Context(), 20*time.Minute)
 	defer cancel()
@@ -244,7 +246,7 @@ func (c *cluster) runUntilWrite(isLast func(dataID string) bool) (hasEnded bool)
 	ctx, cancel := context.WithCancel(c.t.Context())
 	defer cancel()
 	c.nacos.afterWrite = func(id string) {
-		if !strings.HasPrefix(id, run.RunnersPrefix) && isLast(id) {
+		if !strings.HasPrefix(id, catalog.Runners) && isLast(id) {
 			cancel()
 		}
 	}
@@ -261,7 +263,7 @@ func (c *cluster) runUntilStep(step string) {
 	})
 }
 
-func (c *cluster) submit(in run.Input) {
+func (c *cluster) submit(in record.Input) {
 	c.t.Helper()
 	_, err := c.runner().Submit(c.t.Context(), channel, in, "")
 	c.must(err)
@@ -269,8 +271,8 @@ func (c *cluster) submit(in run.Input) {
 
 func (c *cluster) rollBack() {
 	c.t.Helper()
-	c.submit(run.Rollback)
-	c.runTo(run.GivenUp, "")
+	c.submit(record.Rollback)
+	c.runTo(record.GivenUp, "")
 }
 
 // wantUsed checks the contents that blue, green and the gateway have used since the first one.

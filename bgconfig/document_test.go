@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/control/run"
-	"github.com/bluegreen-go/bluegreen/internal/appconfig"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
+	"github.com/bluegreen-go/bluegreen/internal/report/appconfig"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -58,7 +58,7 @@ func TestReleaseThatCouldNotEndDoesNotBegin(t *testing.T) {
 			*refusal = sdk.ErrPermanent
 			_, err := c.runnerWith("new").Begin(c.t.Context(), planOf("r1", withConfig))
 			c.wantError(err, sdk.ErrPermanent.Error())
-			if _, err := c.runner().Get(c.t.Context(), channel); !errors.Is(err, run.ErrNoRelease) {
+			if _, err := c.runner().Get(c.t.Context(), channel); !errors.Is(err, record.ErrNoRelease) {
 				t.Errorf("got %v, want no release", err)
 			}
 			*refusal = nil

@@ -4,8 +4,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/control/run"
-	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -26,14 +26,14 @@ func TestEmergencyStopKeepsTheContentFromOtherReaders(t *testing.T) {
 		failed := make(chan struct{})
 		go func() {
 			defer close(failed)
-			c.runTo(run.Failed, "blue has no share")
+			c.runTo(record.Failed, "blue has no share")
 		}()
 		time.Sleep(30 * time.Second)
 		c.stopBlueBriefly()
 		<-failed
 		c.wantUsed("new", "new", "")
-		c.submit(run.Retry)
-		c.runTo(run.Completed, "")
+		c.submit(record.Retry)
+		c.runTo(record.Completed, "")
 		c.wantEverywhere("new")
 	})
 }
@@ -46,11 +46,11 @@ func TestOwnWriteIsNoEditAfterAnEmergencyStop(t *testing.T) {
 				c.begin("new", withConfig)
 				c.runUntilWrite(func(id string) bool { return id == dataID })
 				c.stopBlueBriefly()
-				c.runTo(run.Failed, "changed the channel manually")
-				if c.submit(run.Retry); want == "old" {
+				c.runTo(record.Failed, "changed the channel manually")
+				if c.submit(record.Retry); want == "old" {
 					c.rollBack()
 				} else {
-					c.runTo(run.Completed, "")
+					c.runTo(record.Completed, "")
 				}
 				c.wantEverywhere(want)
 			})

@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/appconfig"
-	"github.com/bluegreen-go/bluegreen/internal/follow"
+	"github.com/bluegreen-go/bluegreen/internal/report/appconfig"
+	"github.com/bluegreen-go/bluegreen/internal/rules/follow"
 )
 
 // loader reads the original of a document and its pinned copy, and keeps both in the last-good file.

@@ -11,11 +11,11 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/bluegreen-go/bluegreen/control/plan"
-	"github.com/bluegreen-go/bluegreen/control/run"
-	"github.com/bluegreen-go/bluegreen/control/store"
-	"github.com/bluegreen-go/bluegreen/internal/appconfig"
-	"github.com/bluegreen-go/bluegreen/internal/catalog"
+	"github.com/bluegreen-go/bluegreen/internal/control/plan"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/report/appconfig"
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/internal/test/sdktest"
 	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -32,12 +32,12 @@ func TestReleaseReachesOneColorAtATime(t *testing.T) {
 		c.wantUsed("new", "", "")
 		c.runUntilStep("finish")
 		c.wantUsed("new", "new", "")
-		c.runTo(run.Completed, "")
+		c.runTo(record.Completed, "")
 		c.nacos.configs.Put(dataID, "edited")
 		c.wantUsed("new edited", "new edited", "new edited")
 
 		c.begin("newer", withConfig)
-		c.runTo(run.Completed, "")
+		c.runTo(record.Completed, "")
 		if ids, _ := c.nacos.configs.List(c.t.Context()); len(ids) != 3 {
 			t.Errorf("got the documents %q, want the original and two copies", ids)
 		}
@@ -48,7 +48,7 @@ func TestLostPushDoesNotBringTheOldOriginalBack(t *testing.T) {
 	withCluster(t, func(c *cluster) {
 		c.nacos.dropsPushes.Store(true)
 		c.begin("new", withConfig)
-		c.runTo(run.Completed, "")
+		c.runTo(record.Completed, "")
 		c.wantUsed("new", "new", "new")
 	})
 }
@@ -58,7 +58,7 @@ func TestEachCodeGetsOnlyItsOwnContent(t *testing.T) {
 		withCluster(t, func(c *cluster) {
 			c.readsOnce = readsOnce
 			c.begin("new", withConfig+withCode)
-			c.runTo(run.Completed, "")
+			c.runTo(record.Completed, "")
 			c.rollBack()
 			c.wantUsed("v2:new v1:old", "v2:new v1:old", "new old")
 		})
@@ -70,7 +70,7 @@ func TestManualDeploymentFindsThePin(t *testing.T) {
 		c.begin("new", withConfig+"deploy: {manual: true}\n")
 		c.runUntilWrite(func(string) bool {
 			rec, _ := c.runner().Get(c.t.Context(), channel)
-			return rec.State.Status == run.Waiting
+			return rec.State.Status == record.Waiting
 		})
 		c.must(c.start(sdk.Blue, "v2"))
 		c.wantUsed("v2:new", "", "")
@@ -87,7 +87,7 @@ func TestReleaseContinuesOrRollsBackAfterEachWrite(t *testing.T) {
 						c.begin("new", fields)
 						left := n
 						hasEnded = c.runUntilWrite(func(id string) bool {
-							if id == dataID || id == catalog.Pins+channel || soak.On() && (id == run.Prefix+channel || id == sdk.ChannelDataID(channel)) {
+							if id == dataID || id == catalog.Pins+channel || soak.On() && (id == catalog.Release+channel || id == sdk.ChannelDataID(channel)) {
 								left--
 							}
 							return left == 0
@@ -95,7 +95,7 @@ func TestReleaseContinuesOrRollsBackAfterEachWrite(t *testing.T) {
 						if want == "old" {
 							c.rollBack()
 						} else {
-							c.runTo(run.Completed, "")
+							c.runTo(record.Completed, "")
 						}
 						c.wantEverywhere(want)
 					})
@@ -110,11 +110,11 @@ func TestAbortTakesTheContentFromTheSecondColor(t *testing.T) {
 		c.begin("new", withConfig)
 		c.runUntilStep("code on green")
 		c.runUntilWrite(func(id string) bool { return id == catalog.Pins+channel })
-		c.submit(run.Abort)
-		c.runTo(run.Aborted, "")
+		c.submit(record.Abort)
+		c.runTo(record.Aborted, "")
 		c.wantUsed("new", "new old", "")
-		c.submit(run.GiveUp)
-		c.runTo(run.GivenUp, "")
+		c.submit(record.GiveUp)
+		c.runTo(record.GivenUp, "")
 		c.wantUsed("new old", "new old", "")
 	})
 }
@@ -123,7 +123,7 @@ func TestRefusalStopsTheReleaseBeforeTraffic(t *testing.T) {
 	for _, content := range []string{refusedContent, panickingContent} {
 		withCluster(t, func(c *cluster) {
 			c.begin(content, withConfig)
-			c.runTo(run.Failed, "has refused the content of public/DEFAULT_GROUP/shop.txt")
+			c.runTo(record.Failed, "has refused the content of public/DEFAULT_GROUP/shop.txt")
 			if doc, _ := c.store.Document(c.t.Context(), channel); doc.Stage.Blue != sdk.Out {
 				t.Errorf("blue is %s, want out", doc.Stage.Blue)
 			}
@@ -136,9 +136,9 @@ func TestRefusalStopsTheReleaseBeforeTraffic(t *testing.T) {
 func TestHangingReloadNeedsARestart(t *testing.T) {
 	withCluster(t, func(c *cluster) {
 		c.begin(hangingContent, withConfig)
-		c.runTo(run.Failed, "hangs in the reload")
-		c.submit(run.Rollback)
-		c.runTo(run.Failed, "restart this process")
+		c.runTo(record.Failed, "hangs in the reload")
+		c.submit(record.Rollback)
+		c.runTo(record.Failed, "restart this process")
 		c.must(c.start(sdk.Blue, "v1"))
 		c.rollBack()
 		c.wantEverywhere("old")
@@ -148,23 +148,23 @@ func TestHangingReloadNeedsARestart(t *testing.T) {
 func TestRollbackRevivesAServiceThatTheContentHasKilled(t *testing.T) {
 	withCluster(t, func(c *cluster) {
 		c.begin("new", withConfig)
-		c.runTo(run.Completed, "")
+		c.runTo(record.Completed, "")
 		for _, color := range sdk.Colors {
 			sdktest.Shutdown(t, c.clients[color])
 		}
-		c.submit(run.Rollback)
+		c.submit(record.Rollback)
 		for _, color := range []sdk.Color{sdk.Green, sdk.Blue} {
 			c.runUntilStep("code on " + color.String())
 			c.runUntilWrite(func(id string) bool { return id == catalog.Pins+channel })
 			c.must(c.start(color, "v1")) // as its supervisor does
 		}
-		c.runTo(run.GivenUp, "")
+		c.runTo(record.GivenUp, "")
 		c.wantUsed("new v1:old", "new v1:old", "new old")
 	})
 }
 
 func TestEditIsNeverOverwritten(t *testing.T) {
-	for step, status := range map[string]run.Status{"close blue": run.Failed, rampStep: run.Aborted, "open green": run.Failed, "finish": run.Failed} {
+	for step, status := range map[string]record.Status{"close blue": record.Failed, rampStep: record.Aborted, "open green": record.Failed, "finish": record.Failed} {
 		t.Run(step, func(t *testing.T) {
 			withCluster(t, func(c *cluster) {
 				c.begin("new", withConfig)
@@ -181,9 +181,9 @@ func TestEditIsNeverOverwritten(t *testing.T) {
 func TestRollbackOverALaterEditNeedsForce(t *testing.T) {
 	withCluster(t, func(c *cluster) {
 		c.begin("new", withConfig)
-		c.runTo(run.Completed, "")
+		c.runTo(record.Completed, "")
 		c.nacos.configs.Put(dataID, "edited")
-		_, err := c.runner().Submit(c.t.Context(), channel, run.Rollback, "")
+		_, err := c.runner().Submit(c.t.Context(), channel, record.Rollback, "")
 		c.wantError(err, "--force")
 		c.store = c.store.With(store.WithForce(true))
 		c.rollBack()
@@ -201,9 +201,9 @@ func TestReplacement(t *testing.T) {
 			withCluster(t, func(c *cluster) {
 				c.begin("new", withConfig)
 				c.runUntilStep(tt.step)
-				c.submit(run.Pause)
+				c.submit(record.Pause)
 				c.begin("fix", tt.fields)
-				c.runTo(run.Completed, "")
+				c.runTo(record.Completed, "")
 				c.wantUsed(tt.blue, tt.green, tt.gateway)
 			})
 		})
@@ -247,7 +247,7 @@ func TestMissingCopyIsNotReplacedByTheOriginal(t *testing.T) {
 		c.dir = c.t.TempDir()
 		c.wantError(c.start(sdk.Blue, "v1"), "is missing or was edited")
 		time.Sleep(time.Second)
-		c.runTo(run.Failed, "cannot read its colour's content")
+		c.runTo(record.Failed, "cannot read its colour's content")
 	})
 }
 
@@ -276,10 +276,10 @@ func TestReleaseWaitsForTheControllersPods(t *testing.T) {
 	withCluster(t, func(c *cluster) {
 		c.nacos.Put(catalog.Capacity+channel, "controller: shop/checkout")
 		c.begin("new", withConfig+"deploy: {timeout: 20s}\n")
-		c.runTo(run.Failed, "has not given both colours all pods")
+		c.runTo(record.Failed, "has not given both colours all pods")
 		c.nacos.Put(catalog.Capacity+channel, "{controller: shop/checkout, scaledFor: r"+appconfig.Hash("new")+"}")
-		c.submit(run.Retry)
-		c.runTo(run.Completed, "")
+		c.submit(record.Retry)
+		c.runTo(record.Completed, "")
 	})
 }
 
@@ -326,7 +326,7 @@ func TestStoredPlanSuitsEarlierVersions(t *testing.T) {
 			APIVersion string `yaml:"apiVersion"`
 			Plan       string
 		}
-		text, _ := c.nacos.Load(c.t.Context(), run.Prefix+channel)
+		text, _ := c.nacos.Load(c.t.Context(), catalog.Release+channel)
 		c.must(yaml.Unmarshal([]byte(text), &stored))
 		p, err := plan.ParseStage(stored.Plan, "pre")
 		if c.must(err); stored.APIVersion == sdk.APIVersion || p.Config != nil || p.Release == "r1" || len(p.Steps()) != len(rec.ParsedPlan().Steps()) {

@@ -12,8 +12,8 @@ import (
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/resolver"
 
-	"github.com/bluegreen-go/bluegreen/internal/readiness"
-	"github.com/bluegreen-go/bluegreen/registry/route"
+	"github.com/bluegreen-go/bluegreen/internal/process/readiness"
+	"github.com/bluegreen-go/bluegreen/internal/registry/route"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/tracing"
 )

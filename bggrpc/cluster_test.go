@@ -19,6 +19,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen"
 	"github.com/bluegreen-go/bluegreen/devstack"
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
@@ -100,7 +101,7 @@ func (c *cluster) publish(change func(*sdk.Channel)) {
 		c.t.Fatal(err)
 	}
 	c.index.Revision, c.index.Channels = c.rules.Revision, map[string]int64{channel: c.rules.Revision}
-	c.putDocument(sdk.IndexDataID, &c.index)
+	c.putDocument(catalog.Index, &c.index)
 	c.putDocument(sdk.ChannelDataID(channel), c.rules)
 	for _, app := range c.apps {
 		c.awaitRules(app)

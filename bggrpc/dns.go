@@ -8,9 +8,9 @@ import (
 
 	"google.golang.org/grpc/resolver"
 
-	"github.com/bluegreen-go/bluegreen/internal/census"
-	"github.com/bluegreen-go/bluegreen/internal/wiretext"
-	"github.com/bluegreen-go/bluegreen/registry/route/view"
+	"github.com/bluegreen-go/bluegreen/internal/registry/route/view"
+	"github.com/bluegreen-go/bluegreen/internal/report/census"
+	"github.com/bluegreen-go/bluegreen/internal/report/wiretext"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 

@@ -1,8 +1,6 @@
 // Package bggrpc is for services: it is the adapter for grpc-go. It registers servers in Nacos,
 // finds their instances for callers, and keeps the calls of a request on one colour.
 //
-// This package is stable: it stays compatible, and still gets new features.
-//
 //	app, err := bluegreen.Start("order")
 //	stock, err := bggrpc.NewClient(app, "nacos:///stock.grpc", credentials) // in place of grpc.NewClient
 //	server := grpc.NewServer(bggrpc.ServerOptions(app)...)

@@ -10,9 +10,9 @@ import (
 	"google.golang.org/grpc/connectivity"
 	"google.golang.org/grpc/metadata"
 
-	"github.com/bluegreen-go/bluegreen/internal/balance"
-	"github.com/bluegreen-go/bluegreen/registry/route"
-	"github.com/bluegreen-go/bluegreen/registry/route/view"
+	"github.com/bluegreen-go/bluegreen/internal/registry/balance"
+	"github.com/bluegreen-go/bluegreen/internal/registry/route"
+	"github.com/bluegreen-go/bluegreen/internal/registry/route/view"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/tracing"
 )

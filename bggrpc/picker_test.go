@@ -11,7 +11,7 @@ import (
 	"google.golang.org/grpc/connectivity"
 	"google.golang.org/grpc/resolver"
 
-	"github.com/bluegreen-go/bluegreen/registry/route/view"
+	"github.com/bluegreen-go/bluegreen/internal/registry/route/view"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 

@@ -9,8 +9,8 @@ import (
 
 	"google.golang.org/grpc"
 
+	"github.com/bluegreen-go/bluegreen/internal/registry/directory"
 	"github.com/bluegreen-go/bluegreen/registry"
-	"github.com/bluegreen-go/bluegreen/registry/directory"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 

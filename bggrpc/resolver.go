@@ -14,12 +14,12 @@ import (
 	"google.golang.org/grpc/attributes"
 	"google.golang.org/grpc/resolver"
 
-	"github.com/bluegreen-go/bluegreen/internal/recordname"
-	"github.com/bluegreen-go/bluegreen/internal/wiretext"
+	"github.com/bluegreen-go/bluegreen/internal/registry/directory"
+	"github.com/bluegreen-go/bluegreen/internal/registry/recordname"
+	"github.com/bluegreen-go/bluegreen/internal/registry/route"
+	"github.com/bluegreen-go/bluegreen/internal/registry/route/view"
+	"github.com/bluegreen-go/bluegreen/internal/report/wiretext"
 	"github.com/bluegreen-go/bluegreen/registry"
-	"github.com/bluegreen-go/bluegreen/registry/directory"
-	"github.com/bluegreen-go/bluegreen/registry/route"
-	"github.com/bluegreen-go/bluegreen/registry/route/view"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 

@@ -14,6 +14,7 @@ import (
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
 
+	"github.com/bluegreen-go/bluegreen/internal/rules/condition"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/tracing"
@@ -24,7 +25,7 @@ func TestCallersWithoutTheSDK(t *testing.T) {
 	c.publish(func(ch *sdk.Channel) {
 		ch.Services, ch.Share = []string{"order"}, sdk.PerColor[int]{Blue: 1, Green: 99}
 		ch.Attributes = []string{"user", ":path", ":ip"}
-		ch.Entry = []sdk.EntryRule{{Name: "testers", Color: sdk.Blue, When: []sdk.Condition{
+		ch.Entry = []sdk.EntryRule{{Name: "testers", Color: sdk.Blue, When: []condition.Condition{
 			{Attribute: "user", In: []string{"7"}}, {Attribute: ":path", In: []string{unaryMethod}}, {Attribute: ":ip", In: []string{"127.0.0.1"}},
 		}}}
 	})

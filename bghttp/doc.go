@@ -2,8 +2,6 @@
 // other HTTP services, so that requests stay on their colour. It works with net/http and with
 // frameworks on top of it.
 //
-// This package is stable: it stays compatible, and still gets new features.
-//
 //	app, err := bluegreen.Start("order")
 //	client := &http.Client{Transport: bghttp.Transport(app, nil, "stock")} // calls http://stock/…
 //	err = bghttp.ListenAndServe(app, &http.Server{Addr: ":8080", Handler: handler})

@@ -7,10 +7,10 @@ import (
 	"net/http"
 	"slices"
 
-	"github.com/bluegreen-go/bluegreen/internal/network"
-	"github.com/bluegreen-go/bluegreen/internal/stopphase"
+	"github.com/bluegreen-go/bluegreen/internal/process/stopphase"
+	"github.com/bluegreen-go/bluegreen/internal/registry/directory"
+	"github.com/bluegreen-go/bluegreen/internal/system/network"
 	"github.com/bluegreen-go/bluegreen/registry"
-	"github.com/bluegreen-go/bluegreen/registry/directory"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 	"github.com/bluegreen-go/bluegreen/tracing"

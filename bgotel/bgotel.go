@@ -1,8 +1,6 @@
 // Package bgotel is for services with OpenTelemetry: it lets them split their own spans, metrics and logs by colour
 // and version.
 //
-// This package is stable: it stays compatible, and still gets new features.
-//
 // Put [Attributes] into the resource of all providers, and add [SpanProcessor] to the tracer provider. The package
 // links OpenTelemetry's trace SDK, and does no work for spans that are not recorded.
 package bgotel

@@ -1,19 +1,16 @@
 // Package control is for tools: its subpackages let a Go program drive releases, as the command bluegreen does.
 //
-// This package is stable: it stays compatible, and still gets new features.
-//
 // # Which packages to use
 //
-// A program that drives a release needs these five:
-//
 //   - [github.com/bluegreen-go/bluegreen/control/run] begins, executes, aborts and rolls back a release.
-//   - [github.com/bluegreen-go/bluegreen/control/plan] has the fields of a plan, and validates it.
 //   - [github.com/bluegreen-go/bluegreen/control/store] creates channels, and reads their state.
 //   - [github.com/bluegreen-go/bluegreen/control/view] reads the progress of a release for a display.
 //   - [github.com/bluegreen-go/bluegreen/control/timeline] has the types of that progress.
+//   - [github.com/bluegreen-go/bluegreen/control/notify] reads the webhooks of a release, and
+//     [github.com/bluegreen-go/bluegreen/control/plan] names their events.
 //
-// The other subpackages are parts of the command, such as the panel and the gates. A new version keeps the exported
-// names of all subpackages.
+// Their types are those of the engine that the command uses, so they have more fields and methods than the comments
+// name. Only the named ones stay in later versions.
 //
 // Do not shift traffic with the methods of the store while a plan runs: they check no gates, and the present step of
 // the plan fails.
@@ -69,7 +66,7 @@
 //	`
 //
 // Begin stores the release, and Run executes it. After a restart of your program, call only Run. If the plan has
-// gates or receivers with commands, URLs or variables, the new runner needs them in run.WithCommands.
+// gates or receivers with commands, URLs or variables, the new runner needs that plan in run.WithCommandsOf.
 //
 //	runner := run.NewRunner(channels, run.WithDeployer(shop), run.WithFailFast(true))
 //	_, err := runner.Begin(ctx, planText)

@@ -9,7 +9,7 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
 
 	"github.com/bluegreen-go/bluegreen/devstack"
-	"github.com/bluegreen-go/bluegreen/devstack/conformance"
+	"github.com/bluegreen-go/bluegreen/internal/test/nacosconformance"
 	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 )
@@ -17,11 +17,11 @@ import (
 // inProcessAdmin reads the instances from the server itself, so that it works while connections are
 // refused.
 type inProcessAdmin struct {
-	conformance.Admin
+	nacosconformance.Admin
 	srv *devstack.Server
 }
 
-func (d inProcessAdmin) Instances(_ context.Context, s conformance.Service) ([]model.Instance, error) {
+func (d inProcessAdmin) Instances(_ context.Context, s nacosconformance.Service) ([]model.Instance, error) {
 	return d.srv.Namespace(s.Namespace).Instances(s.Group, s.Name), nil
 }
 
@@ -29,9 +29,9 @@ func TestConformance(t *testing.T) {
 	tier.Processes(t)
 	delay := soak.Pick(30*time.Millisecond, devstack.DefaultPushDelay)
 	srv := devstack.RunT(t, devstack.WithPushDelay(delay))
-	conformance.Run(t, conformance.Target{
+	nacosconformance.Run(t, nacosconformance.Target{
 		Servers: []constant.ServerConfig{srv.ServerConfig()},
-		Admin:   inProcessAdmin{conformance.HTTPAdmin(srv.Addr()), srv},
+		Admin:   inProcessAdmin{nacosconformance.HTTPAdmin(srv.Addr()), srv},
 		Cut: func(_ testing.TB, during func()) {
 			srv.Refuse(true)
 			defer srv.Refuse(false)

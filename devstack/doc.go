@@ -2,8 +2,6 @@
 // Unmodified clients (nacos-sdk-go, dubbo-go, Java) connect to it over loopback. It starts in
 // milliseconds. The package rocketmq below this one does the same for RocketMQ.
 //
-// This package is stable: it stays compatible, and still gets new features.
-//
 // Use [RunT] in tests and [Start] in programs:
 //
 //	srv := devstack.RunT(t)

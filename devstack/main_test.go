@@ -3,11 +3,11 @@ package devstack_test
 import (
 	"testing"
 
-	"github.com/bluegreen-go/bluegreen/devstack/conformance"
 	"github.com/bluegreen-go/bluegreen/internal/test/leakcheck"
+	"github.com/bluegreen-go/bluegreen/internal/test/nacosconformance"
 )
 
 func TestMain(m *testing.M) {
-	conformance.SilenceClients()
+	nacosconformance.SilenceClients()
 	leakcheck.Main(m)
 }

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/devstack"
-	"github.com/bluegreen-go/bluegreen/devstack/conformance"
+	"github.com/bluegreen-go/bluegreen/internal/test/nacosconformance"
 	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 )
 
@@ -14,7 +14,7 @@ func TestRefusalsConform(t *testing.T) {
 	srv := devstack.RunT(t)
 	srv.RequireLogin("ann", "secret")
 	srv.Throttle("", 2)
-	conformance.RunRefusals(t, srv.ServerConfig(), "ann", "secret")
+	nacosconformance.RunRefusals(t, srv.ServerConfig(), "ann", "secret")
 }
 
 func TestSlowLoginsConform(t *testing.T) {
@@ -23,5 +23,5 @@ func TestSlowLoginsConform(t *testing.T) {
 	srv := devstack.RunT(t)
 	srv.RequireLogin("ann", "secret")
 	srv.Stall(devstack.Login, delay)
-	conformance.RunSlowLogins(t, srv.ServerConfig(), "ann", "secret", delay)
+	nacosconformance.RunSlowLogins(t, srv.ServerConfig(), "ann", "secret", delay)
 }

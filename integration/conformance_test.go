@@ -9,10 +9,10 @@ import (
 
 	"github.com/nacos-group/nacos-sdk-go/v2/common/constant"
 
-	"github.com/bluegreen-go/bluegreen/devstack/conformance"
 	"github.com/bluegreen-go/bluegreen/integration/internal/proxy"
 	"github.com/bluegreen-go/bluegreen/integration/nacos"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/nacosconformance"
 	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 )
 
@@ -55,11 +55,11 @@ func TestNacosConformance(t *testing.T) {
 	}
 	t.Cleanup(p.Close)
 	n := realNacos{s, p, *constant.NewServerConfig("127.0.0.1", uint64(port))}
-	target := conformance.Target{Servers: []constant.ServerConfig{n.proxyServerConfig}, Admin: conformance.HTTPAdmin(s.Addr()), HTTP: s.Addr(), Cut: n.runWhileDisconnected}
+	target := nacosconformance.Target{Servers: []constant.ServerConfig{n.proxyServerConfig}, Admin: nacosconformance.HTTPAdmin(s.Addr()), HTTP: s.Addr(), Cut: n.runWhileDisconnected}
 	if soak.On() { // the suites faults and jobs restart Nacos in every run
 		target.Restart = n.restart
 	}
-	t.Run("conformance", func(t *testing.T) { conformance.Run(t, target) })
+	t.Run("conformance", func(t *testing.T) { nacosconformance.Run(t, target) })
 	t.Run("coordinator", func(t *testing.T) { testJobCoordinator(t, n) })
 	t.Run("stop", func(t *testing.T) { testStopLeavesNoProcessOrFiles(t, s) })
 }

@@ -4,13 +4,13 @@ import (
 	"os"
 	"testing"
 
-	mqconformance "github.com/bluegreen-go/bluegreen/devstack/rocketmq/conformance"
 	"github.com/bluegreen-go/bluegreen/integration/loopback"
 	"github.com/bluegreen-go/bluegreen/integration/nacos"
 	"github.com/bluegreen-go/bluegreen/integration/rocketmq"
+	"github.com/bluegreen-go/bluegreen/internal/test/rocketmqconformance"
 )
 
 func TestMain(m *testing.M) {
-	mqconformance.SilenceClients()
+	rocketmqconformance.SilenceClients()
 	os.Exit(loopback.Main(m, nacos.Prepare, rocketmq.Prepare))
 }

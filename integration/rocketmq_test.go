@@ -4,8 +4,8 @@ import (
 	"testing"
 	"time"
 
-	mqconformance "github.com/bluegreen-go/bluegreen/devstack/rocketmq/conformance"
 	"github.com/bluegreen-go/bluegreen/integration/rocketmq"
+	"github.com/bluegreen-go/bluegreen/internal/test/rocketmqconformance"
 )
 
 // TestRocketMQConformance runs the suite of the devstack's RocketMQ with a real name server and
@@ -22,5 +22,5 @@ func TestRocketMQConformance(t *testing.T) {
 		"enablePropertyFilter": "true",
 		"transactionTimeOut":   "1000", "transactionCheckInterval": "1000", "transactionCheckMax": "3",
 	}})
-	mqconformance.Run(t, mqconformance.Target{NameServer: s.NameServer().Addr(), Broker: s.Broker().Addr(), Checks: 3})
+	rocketmqconformance.Run(t, rocketmqconformance.Target{NameServer: s.NameServer().Addr(), Broker: s.Broker().Addr(), Checks: 3})
 }

@@ -1,8 +1,6 @@
 // Package job is for services: it runs timed jobs that follow the rules of a release. A service adds
 // its jobs with package job/cron, and takes their options and types from here.
 //
-// This package is stable: it stays compatible, and still gets new features.
-//
 // A job is divided into shards (type [Shard]). At each trigger time, every shard runs once, on one
 // process of a colour at stage full. [Assign] distributes the shards over these processes, and a
 // claim that is written by compare-and-set ensures that only one process runs a shard. Each process

@@ -12,6 +12,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/internal/test/property"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/tracing"
@@ -237,7 +238,7 @@ func TestGateInLane(t *testing.T) {
 		if err := open.Open(); err != nil || ran != "/f-1" {
 			t.Errorf("with WithLanes it says %v, ran %q", err, ran)
 		}
-		w.source.Put(sdk.IndexDataID, `{apiVersion: bluegreen/v1, revision: 3, channels: {shop: 1}, owners: {order: shop}, lanes: {f-1: {services: [order], closing: true}}}`)
+		w.source.Put(catalog.Index, `{apiVersion: bluegreen/v1, revision: 3, channels: {shop: 1}, owners: {order: shop}, lanes: {f-1: {services: [order], closing: true}}}`)
 		synctest.Wait()
 		if err := open.Open(); !errors.Is(err, ErrClosed) || !strings.Contains(err.Error(), "closing") {
 			t.Errorf("while the lane closes it says %v", err)

@@ -3,7 +3,7 @@ package job
 import (
 	"slices"
 
-	"github.com/bluegreen-go/bluegreen/internal/portion"
+	"github.com/bluegreen-go/bluegreen/internal/rules/portion"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 

@@ -10,7 +10,7 @@ import (
 
 	"github.com/netresearch/go-cron"
 
-	"github.com/bluegreen-go/bluegreen/internal/quartz"
+	"github.com/bluegreen-go/bluegreen/internal/job/quartz"
 )
 
 // Schedule defines the trigger times of a job. They do not depend on when a process was started, so

@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/internal/test/joblog"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/tracing"
@@ -49,7 +50,7 @@ func newTestService(t testing.TB) *testService {
 	if w.source, err = sdk.NewMemorySource(w.channel(sdk.Full, sdk.Full)); err != nil {
 		t.Fatal(err)
 	}
-	w.source.Put(sdk.IndexDataID, `{apiVersion: bluegreen/v1, revision: 2, channels: {shop: 1}, owners: {order: shop},
+	w.source.Put(catalog.Index, `{apiVersion: bluegreen/v1, revision: 2, channels: {shop: 1}, owners: {order: shop},
 		lanes: {f-1: {services: [order], parent: f-0}, f-0: {services: [order]}, f-2: {services: [stock], when: [{attribute: tenant, in: [t1]}]}}}`)
 	return w
 }

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/standin"
+	"github.com/bluegreen-go/bluegreen/internal/rules/standin"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 

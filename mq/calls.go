@@ -9,9 +9,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/lostcontext"
-	"github.com/bluegreen-go/bluegreen/internal/outcome"
-	"github.com/bluegreen-go/bluegreen/internal/progress"
+	"github.com/bluegreen-go/bluegreen/internal/report/outcome"
+	"github.com/bluegreen-go/bluegreen/internal/report/progress"
+	"github.com/bluegreen-go/bluegreen/internal/request/lostcontext"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/tracing"
 )

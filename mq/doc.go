@@ -1,8 +1,6 @@
 // Package mq is for adapters: it decides which consumer group owns a message. Services use package
 // mq/rmq or mq/rmq5.
 //
-// This package is stable: it stays compatible, and still gets new features.
-//
 // A subscription has three consumer groups: the base group and one for each colour. [Owner] returns
 // the group that owns a message. The result depends only on the stamp that the producer wrote on
 // the message and on the migration [History]. It does not depend on the time, on the current

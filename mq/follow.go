@@ -9,8 +9,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/follow"
-	"github.com/bluegreen-go/bluegreen/internal/wiretext"
+	"github.com/bluegreen-go/bluegreen/internal/report/wiretext"
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
+	"github.com/bluegreen-go/bluegreen/internal/rules/follow"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -94,7 +95,7 @@ func (f *Follower) Loaded(ctx context.Context) error {
 		select {
 		case <-changed:
 		case <-ctx.Done():
-			return fmt.Errorf("document %s: %w", DataID, errors.Join(err, context.Cause(ctx)))
+			return fmt.Errorf("document %s: %w", catalog.Migrations, errors.Join(err, context.Cause(ctx)))
 		}
 	}
 }
@@ -129,7 +130,7 @@ func (f *Follower) subscribe(changed func()) (stop func()) {
 }
 
 func (f *Follower) applyPushedDocuments(pushed map[string][]string) (poll bool) {
-	for _, doc := range pushed[DataID] {
+	for _, doc := range pushed[catalog.Migrations] {
 		f.applyDocument(doc, false)
 	}
 	return false
@@ -140,9 +141,9 @@ func (f *Follower) loadDocument(ctx context.Context, poll bool) error {
 	if !poll {
 		return nil
 	}
-	f.loop.Watch(DataID)
+	f.loop.Watch(catalog.Migrations)
 	began := time.Now()
-	doc, err := f.loop.Load(ctx, DataID)
+	doc, err := f.loop.Load(ctx, catalog.Migrations)
 	if err == nil {
 		f.applyDocument(doc, true)
 	}
@@ -166,7 +167,7 @@ func (f *Follower) applyDocument(doc string, read bool) {
 	before := f.history.Load()
 	h, err := ParseHistory(doc)
 	older := err == nil && h.isOlderThan(before) && before.Follows(h) == nil
-	if f.lagFilter.IsWithinGracePeriod(DataID, older, read) {
+	if f.lagFilter.IsWithinGracePeriod(catalog.Migrations, older, read) {
 		return
 	}
 	if err == nil {
@@ -181,7 +182,7 @@ func (f *Follower) applyDocument(doc string, read bool) {
 	f.mu.Unlock()
 	switch {
 	case err != nil && !logged:
-		f.log.Error("bluegreen: rejected a new migration history; keeping the previous version", "document", DataID, "epoch", before.Epoch, "error", err)
+		f.log.Error("bluegreen: rejected a new migration history; keeping the previous version", "document", catalog.Migrations, "epoch", before.Epoch, "error", err)
 	case err == nil && (before.isOlderThan(h) || !h.equal(before)):
 		f.history.Store(h)
 		if !h.equal(before) {

@@ -1,6 +1,9 @@
 package mq
 
-import "github.com/bluegreen-go/bluegreen/internal/kept"
+import (
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
+	"github.com/bluegreen-go/bluegreen/internal/rules/kept"
+)
 
 func (f *Follower) savedDocuments() *kept.Documents {
 	return f.client.Shared(kept.SharedKey{}, nil).(*kept.Documents)
@@ -11,7 +14,7 @@ func (f *Follower) savedDocuments() *kept.Documents {
 // messages of the coloured groups a second time.
 func (f *Follower) restoreSavedHistory(doc string) {
 	f.hasRestoredHistory = true
-	text := f.savedDocuments().SavedTexts()[DataID]
+	text := f.savedDocuments().SavedTexts()[catalog.Migrations]
 	saved, savedErr := ParseHistory(text)
 	h, err := ParseHistory(doc)
 	if savedErr == nil && err == nil && h.isOlderThan(saved) && saved.Follows(h) == nil {
@@ -30,7 +33,7 @@ func (f *Follower) saveHistory(doc string) {
 		f.document = doc
 	}
 	isLost := f.document != "" && err == nil && h.isOlderThan(own) && (doc == "" || f.Problem() != nil)
-	f.savedDocuments().Save(DataID, f.document)
-	f.savedDocuments().SetLost(DataID, isLost, own.Revision, f.document)
+	f.savedDocuments().Save(catalog.Migrations, f.document)
+	f.savedDocuments().SetLost(catalog.Migrations, isLost, own.Revision, f.document)
 	f.client.Recheck()
 }

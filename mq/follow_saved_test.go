@@ -6,7 +6,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/kept"
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
+	"github.com/bluegreen-go/bluegreen/internal/rules/kept"
 	"github.com/bluegreen-go/bluegreen/internal/test/sdktest"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -17,13 +18,13 @@ func TestDeletedHistoryIsRestoredAfterRestart(t *testing.T) {
 		w, id := newSubscriberCluster(t, idleChannel("a", "stock")), sdk.Identity{Service: "stock", Color: sdk.Green}
 		open, _ := openAndClosedHistories(t)
 		w.publish(open)
-		text, _ := w.source.Load(t.Context(), DataID)
+		text, _ := w.source.Load(t.Context(), catalog.Migrations)
 		before := sdktest.NewClient(t, id, w.source, file)
 		Follow(before)
 		synctest.Wait()
 		sdktest.Shutdown(t, before)
 
-		w.source.Put(DataID, "")
+		w.source.Put(catalog.Migrations, "")
 		client := sdktest.NewClient(t, id, w.source, file)
 		f := Follow(client)
 		if err := f.Loaded(t.Context()); err != nil || !f.History().IsOpen(sub) {
@@ -38,7 +39,7 @@ func TestDeletedHistoryIsRestoredAfterRestart(t *testing.T) {
 		if got, err := copies[0].Text(); got != text {
 			t.Errorf("the copy is %q, %v; want %q", got, err, text)
 		}
-		w.source.Put(DataID, text)
+		w.source.Put(catalog.Migrations, text)
 		synctest.Wait()
 		if got := client.State().Problems; len(got) > 0 || f.Problem() != nil {
 			t.Errorf("after the restore: %q, %v", got, f.Problem())

@@ -11,6 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -79,7 +80,7 @@ func (w *subscriberCluster) publish(h *History) {
 	if err != nil {
 		w.t.Fatal(err)
 	}
-	w.source.Put(DataID, doc)
+	w.source.Put(catalog.Migrations, doc)
 	synctest.Wait()
 }
 
@@ -110,7 +111,7 @@ func TestFollowerAdoptsNewHistories(t *testing.T) {
 		if !f.History().IsPrepared(sub) || f.Problem() != nil {
 			t.Errorf("prepared %v, problem %v; want it followed again", f.History().Prepared, f.Problem())
 		}
-		w.source.Put(DataID, "epoch: many")
+		w.source.Put(catalog.Migrations, "epoch: many")
 		synctest.Wait()
 		if f.History().Epoch != 2 || !errors.Is(f.Problem(), ErrHistory) {
 			t.Errorf("epoch %d, problem %v; want the last good one kept", f.History().Epoch, f.Problem())

@@ -10,12 +10,8 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/bluegreen-go/bluegreen/internal/catalog"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
-
-// DataID is the data ID of the history document. It is stored next to the traffic rules.
-const DataID = catalog.Migrations
 
 // Errors of histories. They are wrapped with the invalid value and its position.
 var (

@@ -11,12 +11,12 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/backoff"
-	"github.com/bluegreen-go/bluegreen/internal/inventory"
-	"github.com/bluegreen-go/bluegreen/internal/pause"
-	"github.com/bluegreen-go/bluegreen/internal/stopphase"
-	"github.com/bluegreen-go/bluegreen/internal/wake"
-	"github.com/bluegreen-go/bluegreen/internal/wiretext"
+	"github.com/bluegreen-go/bluegreen/internal/process/stopphase"
+	"github.com/bluegreen-go/bluegreen/internal/report/inventory"
+	"github.com/bluegreen-go/bluegreen/internal/report/wiretext"
+	"github.com/bluegreen-go/bluegreen/internal/wait/backoff"
+	"github.com/bluegreen-go/bluegreen/internal/wait/pause"
+	"github.com/bluegreen-go/bluegreen/internal/wait/wake"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -69,7 +69,7 @@ type Runner struct {
 	groups              []*groupState // base, blue, green and the groups of lanes
 	changed             chan struct{} // closed at each change of a group
 	wasDrained          bool          // see renewCatchUp
-	missingGroups       []MissingGroup
+	missingGroups       []inventory.MissingGroup
 	endedLaneStats      MemberStats // of groups of lanes that have ended
 	departedBusyMembers []Member    // members of these groups whose handlers still ran, see groupState
 }

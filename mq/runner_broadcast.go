@@ -3,8 +3,8 @@ package mq
 import (
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/pause"
-	"github.com/bluegreen-go/bluegreen/internal/wake"
+	"github.com/bluegreen-go/bluegreen/internal/wait/pause"
+	"github.com/bluegreen-go/bluegreen/internal/wait/wake"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 

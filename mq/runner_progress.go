@@ -4,9 +4,9 @@ import (
 	"context"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/outcome"
-	"github.com/bluegreen-go/bluegreen/internal/pause"
-	"github.com/bluegreen-go/bluegreen/internal/progress"
+	"github.com/bluegreen-go/bluegreen/internal/report/outcome"
+	"github.com/bluegreen-go/bluegreen/internal/report/progress"
+	"github.com/bluegreen-go/bluegreen/internal/wait/pause"
 )
 
 // watchProgress compares the positions of the members with the ends of their queues, until the runner stops. It also

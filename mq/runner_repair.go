@@ -6,10 +6,10 @@ import (
 	"slices"
 	"sync/atomic"
 
-	"github.com/bluegreen-go/bluegreen/internal/inventory"
-	"github.com/bluegreen-go/bluegreen/internal/pause"
-	"github.com/bluegreen-go/bluegreen/internal/shorten"
-	"github.com/bluegreen-go/bluegreen/internal/wake"
+	"github.com/bluegreen-go/bluegreen/internal/report/inventory"
+	"github.com/bluegreen-go/bluegreen/internal/report/shorten"
+	"github.com/bluegreen-go/bluegreen/internal/wait/pause"
+	"github.com/bluegreen-go/bluegreen/internal/wait/wake"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -19,19 +19,12 @@ const (
 	maxReasonBytes           = 300
 )
 
-// MissingGroup is a consumer group that a broker lacks, and that the process cannot create.
-//
-// Fields: Group, Broker, Reason.
-//
-// See [github.com/bluegreen-go/bluegreen/internal/inventory.MissingGroup].
-type MissingGroup = inventory.MissingGroup
-
 // GroupRepairer is a [Driver] that can create its groups on brokers that were added after a migration.
 type GroupRepairer interface {
 	// RepairGroups creates the groups on each broker of the topics that lacks them, with the settings of the base
 	// group. It returns those that are still missing, including the base group. It may rely on recent answers of
 	// a broker, unless mustReread is set. The runner makes one call at a time.
-	RepairGroups(ctx context.Context, groups []string, mustReread bool) []MissingGroup
+	RepairGroups(ctx context.Context, groups []string, mustReread bool) []inventory.MissingGroup
 }
 
 // repairRequest asks for an immediate check of all brokers.
@@ -92,8 +85,8 @@ func (r *Runner) derivedGroups() (names []string) {
 	return names
 }
 
-func (r *Runner) recordMissingGroups(missing []MissingGroup) {
-	missing = slices.DeleteFunc(slices.Clone(missing), func(m MissingGroup) bool { return !r.mayOwnMessages(m.Group) })
+func (r *Runner) recordMissingGroups(missing []inventory.MissingGroup) {
+	missing = slices.DeleteFunc(slices.Clone(missing), func(m inventory.MissingGroup) bool { return !r.mayOwnMessages(m.Group) })
 	missing = missing[:min(len(missing), maxReportedMissingGroups)]
 	before := r.missingGroups // only this goroutine writes it
 	for i := range missing {

@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/report/inventory"
 	"github.com/bluegreen-go/bluegreen/internal/test/sdktest"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -17,7 +18,7 @@ type countingRepairer struct {
 	checks, rereads atomic.Int64
 }
 
-func (d *countingRepairer) RepairGroups(_ context.Context, _ []string, mustReread bool) []MissingGroup {
+func (d *countingRepairer) RepairGroups(_ context.Context, _ []string, mustReread bool) []inventory.MissingGroup {
 	if d.checks.Add(1); mustReread {
 		d.rereads.Add(1)
 	}
@@ -66,7 +67,7 @@ func TestMissingGroupWithoutMessagesIsNotReported(t *testing.T) {
 		}
 		client := sdktest.NewClient(t, sdk.Identity{Service: "stock", Color: sdk.Blue}, source)
 		r := Run(client, Follow(client), "stock", []string{"orders"}, &fakeDriver{broker: &fakeBroker{members: map[string][]sdk.Caller{}}})
-		r.recordMissingGroups([]MissingGroup{{Group: "stock"}, {Group: "stock__blue"}})
+		r.recordMissingGroups([]inventory.MissingGroup{{Group: "stock"}, {Group: "stock__blue"}})
 		if got := r.missingGroups; len(got) != 1 || got[0].Group != "stock" {
 			t.Errorf("got %v, want only the base group", got)
 		}

@@ -9,7 +9,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/pause"
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
+	"github.com/bluegreen-go/bluegreen/internal/wait/pause"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -372,7 +373,7 @@ func TestEachGroupAcceptsOnlyItsOwnMessages(t *testing.T) {
 func TestRunnerReportsABrokenHistory(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newSubscriberCluster(t, activeChannel("a", sdk.Full, sdk.Full, "stock"))
-		w.source.Put(DataID, "epoch: many")
+		w.source.Put(catalog.Migrations, "epoch: many")
 		client := w.client(sdk.Blue)
 		r := Run(client, Follow(client), sub.Group, []string{sub.Topic}, &fakeDriver{broker: &fakeBroker{members: map[string][]sdk.Caller{}}, color: sdk.Blue})
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
@@ -383,7 +384,7 @@ func TestRunnerReportsABrokenHistory(t *testing.T) {
 		if blind := client.State().Channels[0].Blind; !slices.Contains(blind, "mq: history of handovers") {
 			t.Errorf("blind to %q", blind)
 		}
-		w.source.Put(DataID, "")
+		w.source.Put(catalog.Migrations, "")
 		if err := r.Ready(t.Context()); err != nil {
 			t.Error(err)
 		}

@@ -1,8 +1,6 @@
 // Package registry is for adapters: it makes this process's own records in Nacos follow the traffic
 // rules.
 //
-// This package is stable: it stays compatible, and still gets new features.
-//
 // [Decorate] wraps the nacos-sdk-go naming client that a framework registers with. Every
 // registration has the enabled flag, weights and metadata that the rules require, including the
 // first one: a process of a drained colour starts disabled. When the rules change, the process

@@ -13,6 +13,7 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
 	"github.com/nacos-group/nacos-sdk-go/v2/vo"
 
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/internal/test/leakcheck"
 	"github.com/bluegreen-go/bluegreen/internal/test/sdktest"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -191,7 +192,7 @@ func (b *testProcess) publish(ch *sdk.Channel) {
 		b.t.Fatal(err)
 	}
 	b.source.Put(sdk.ChannelDataID(ch.Name), doc)
-	b.source.Put(sdk.IndexDataID, index)
+	b.source.Put(catalog.Index, index)
 }
 
 // advanceClock lets the given time pass.

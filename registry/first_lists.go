@@ -7,7 +7,7 @@ import (
 
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
 
-	"github.com/bluegreen-go/bluegreen/internal/recordname"
+	"github.com/bluegreen-go/bluegreen/internal/registry/recordname"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 

@@ -12,15 +12,15 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/v2/clients/naming_client"
 	"github.com/nacos-group/nacos-sdk-go/v2/vo"
 
-	"github.com/bluegreen-go/bluegreen/internal/inventory"
-	"github.com/bluegreen-go/bluegreen/internal/iolock"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/refusal"
-	"github.com/bluegreen-go/bluegreen/internal/pause"
-	"github.com/bluegreen-go/bluegreen/internal/readiness"
-	"github.com/bluegreen-go/bluegreen/internal/stopphase"
-	"github.com/bluegreen-go/bluegreen/internal/wake"
-	"github.com/bluegreen-go/bluegreen/internal/wiretext"
+	"github.com/bluegreen-go/bluegreen/internal/process/readiness"
+	"github.com/bluegreen-go/bluegreen/internal/process/stopphase"
+	"github.com/bluegreen-go/bluegreen/internal/report/inventory"
+	"github.com/bluegreen-go/bluegreen/internal/report/wiretext"
+	"github.com/bluegreen-go/bluegreen/internal/wait/iolock"
+	"github.com/bluegreen-go/bluegreen/internal/wait/pause"
+	"github.com/bluegreen-go/bluegreen/internal/wait/wake"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 

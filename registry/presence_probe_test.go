@@ -8,8 +8,8 @@ import (
 
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
 
-	"github.com/bluegreen-go/bluegreen/internal/freeport"
-	"github.com/bluegreen-go/bluegreen/internal/presence"
+	"github.com/bluegreen-go/bluegreen/internal/registry/presence"
+	"github.com/bluegreen-go/bluegreen/internal/system/freeport"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )

@@ -6,7 +6,7 @@ import (
 
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
 
-	"github.com/bluegreen-go/bluegreen/internal/presence"
+	"github.com/bluegreen-go/bluegreen/internal/registry/presence"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 

@@ -18,11 +18,11 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
 	"github.com/nacos-group/nacos-sdk-go/v2/vo"
 
-	"github.com/bluegreen-go/bluegreen/internal/atomicfile"
-	"github.com/bluegreen-go/bluegreen/internal/kept"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
-	"github.com/bluegreen-go/bluegreen/internal/pause"
-	"github.com/bluegreen-go/bluegreen/internal/wake"
+	"github.com/bluegreen-go/bluegreen/internal/rules/kept"
+	"github.com/bluegreen-go/bluegreen/internal/system/atomicfile"
+	"github.com/bluegreen-go/bluegreen/internal/wait/pause"
+	"github.com/bluegreen-go/bluegreen/internal/wait/wake"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 

@@ -9,7 +9,7 @@ import (
 	"dubbo.apache.org/dubbo-go/v3/protocol/base"
 	"dubbo.apache.org/dubbo-go/v3/protocol/invocation"
 
-	"github.com/bluegreen-go/bluegreen/registry/route"
+	"github.com/bluegreen-go/bluegreen/internal/registry/route"
 )
 
 // wrapReplyCallback ends the wait for the reply of an asynchronous call after the callback has returned.

@@ -15,8 +15,8 @@ import (
 	dubboregistry "dubbo.apache.org/dubbo-go/v3/registry"
 	"dubbo.apache.org/dubbo-go/v3/registry/protocol"
 
-	"github.com/bluegreen-go/bluegreen/internal/attach"
-	"github.com/bluegreen-go/bluegreen/internal/fatal"
+	"github.com/bluegreen-go/bluegreen/internal/process/attach"
+	"github.com/bluegreen-go/bluegreen/internal/process/fatal"
 	"github.com/bluegreen-go/bluegreen/rpc/internal/settings"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 	"github.com/bluegreen-go/bluegreen/tracing"

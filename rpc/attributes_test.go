@@ -7,6 +7,7 @@ import (
 	"dubbo.apache.org/dubbo-go/v3/protocol/base"
 	"dubbo.apache.org/dubbo-go/v3/protocol/result"
 
+	"github.com/bluegreen-go/bluegreen/internal/rules/condition"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
@@ -18,7 +19,7 @@ func TestAttachmentsAreAttributes(t *testing.T) {
 	for _, tt := range []struct{ sent, rule string }{{"userId", "userId"}, {"userid", "userId"}, {"userId", "userid"}} {
 		t.Run(tt.sent+" for a rule about "+tt.rule, func(t *testing.T) {
 			ch := checkoutChannel(sdk.UseOther)
-			ch.Entry = []sdk.EntryRule{{Name: "testers", Color: sdk.Green, When: []sdk.Condition{{Attribute: tt.rule, In: []string{"ann"}}}}}
+			ch.Entry = []sdk.EntryRule{{Name: "testers", Color: sdk.Green, When: []condition.Condition{{Attribute: tt.rule, In: []string{"ann"}}}}}
 			ch.Requires = ch.Needs()
 			p := newCallPath(t, sdk.Identity{Service: "gateway"}, ch)
 			inv := newInvocation()

@@ -10,8 +10,8 @@ import (
 	"dubbo.apache.org/dubbo-go/v3/common/constant"
 	"dubbo.apache.org/dubbo-go/v3/protocol/base"
 
-	"github.com/bluegreen-go/bluegreen/internal/balance"
-	"github.com/bluegreen-go/bluegreen/registry/route/view"
+	"github.com/bluegreen-go/bluegreen/internal/registry/balance"
+	"github.com/bluegreen-go/bluegreen/internal/registry/route/view"
 )
 
 // LoadBalancer is the name of the SDK's load balancer. Its cost per call does not depend on the

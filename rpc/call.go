@@ -3,7 +3,7 @@ package rpc
 import (
 	"dubbo.apache.org/dubbo-go/v3/protocol/base"
 
-	"github.com/bluegreen-go/bluegreen/registry/route"
+	"github.com/bluegreen-go/bluegreen/internal/registry/route"
 )
 
 // callAttributeKey is the invocation attribute that holds the call. The interceptor sets it; the router

@@ -3,8 +3,6 @@
 // name and calls bluegreen.Start, as in the example. A program that needs more settings passes
 // bluegreen.WithoutAdapters to Start, and then calls [Install] with the tracer of the App.
 //
-// This package is stable: it stays compatible, and still gets new features.
-//
 // Install uses dubbo-go's extension points to set up:
 //
 //   - a cluster interceptor, which finds or creates the trail of the request,

@@ -11,13 +11,14 @@ import (
 	"testing"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/control/store/transition"
+	"github.com/bluegreen-go/bluegreen/internal/registry/guard"
 	"github.com/bluegreen-go/bluegreen/internal/test/dubbotest"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/internal/test/tempdir"
 	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 	"github.com/bluegreen-go/bluegreen/registry"
-	"github.com/bluegreen-go/bluegreen/registry/guard"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 )
@@ -144,8 +145,8 @@ func TestInterfaceOfTwoChannels(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, err := control.Activate(t.Context(), "goods", sdk.Release{ID: "r2"})
-	refused, ok := errors.AsType[*store.RuleError](err)
-	if !ok || refused.Rule != store.S3 || refused.Channel != "goods" {
+	refused, ok := errors.AsType[*transition.RuleError](err)
+	if !ok || refused.Rule != transition.RuleS3 || refused.Channel != "goods" {
 		t.Fatalf("second channel: %v, want it refused", err)
 	}
 	for _, word := range []string{"order and stock", "channel checkout", "reported by process gateway:"} {

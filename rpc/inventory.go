@@ -7,7 +7,7 @@ import (
 
 	"dubbo.apache.org/dubbo-go/v3/common"
 
-	"github.com/bluegreen-go/bluegreen/internal/inventory"
+	"github.com/bluegreen-go/bluegreen/internal/report/inventory"
 )
 
 // providedInterfaces has the interfaces that the process provides. Its methods may be called concurrently.

@@ -3,7 +3,7 @@ package rpc
 import (
 	"dubbo.apache.org/dubbo-go/v3/protocol/base"
 
-	"github.com/bluegreen-go/bluegreen/internal/javarule"
+	"github.com/bluegreen-go/bluegreen/internal/registry/javarule"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/tracing"
 )

@@ -4,11 +4,11 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/internal/test/dubbotest"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 	"github.com/bluegreen-go/bluegreen/internal/test/tier"
-	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 // A lane has its own order. Requests of the lane reach it, also after a call through the baseline's
@@ -25,7 +25,7 @@ func TestLanes(t *testing.T) {
 			w.registrationMode = mode
 			checkout := activeChannel("checkout", 1, 1, 1, "order", "payment")
 			w.publish(checkout)
-			put(t, w.nacosServer, sdk.IndexDataID, `{apiVersion: bluegreen/v1, revision: 9, channels: {checkout: 1}, settings: {jitterMax: 0s},
+			put(t, w.nacosServer, catalog.Index, `{apiVersion: bluegreen/v1, revision: 9, channels: {checkout: 1}, settings: {jitterMax: 0s},
 				lanes: {f-1: {services: [order]}}}`)
 			w.startBlueAndGreen("payment", "x.order")
 			blueOrder, greenOrder := w.startBlueAndGreen("order", "x.payment")

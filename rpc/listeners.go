@@ -10,9 +10,9 @@ import (
 	"dubbo.apache.org/dubbo-go/v3/common/constant"
 	"dubbo.apache.org/dubbo-go/v3/protocol/base"
 
-	"github.com/bluegreen-go/bluegreen/internal/inventory"
-	"github.com/bluegreen-go/bluegreen/internal/readiness"
-	"github.com/bluegreen-go/bluegreen/internal/stopphase"
+	"github.com/bluegreen-go/bluegreen/internal/process/readiness"
+	"github.com/bluegreen-go/bluegreen/internal/process/stopphase"
+	"github.com/bluegreen-go/bluegreen/internal/report/inventory"
 	"github.com/bluegreen-go/bluegreen/rpc/internal/workaround"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )

@@ -10,7 +10,7 @@ import (
 	"dubbo.apache.org/dubbo-go/v3/common/constant"
 	"dubbo.apache.org/dubbo-go/v3/protocol/base"
 
-	"github.com/bluegreen-go/bluegreen/internal/balance"
+	"github.com/bluegreen-go/bluegreen/internal/registry/balance"
 )
 
 // peer holds the adapter's data about an instance. It is an attribute of the instance's URL, and

@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"sync/atomic"
 
-	"github.com/bluegreen-go/bluegreen/internal/fatal"
-	"github.com/bluegreen-go/bluegreen/internal/iolock"
-	"github.com/bluegreen-go/bluegreen/internal/readiness"
+	"github.com/bluegreen-go/bluegreen/internal/process/fatal"
+	"github.com/bluegreen-go/bluegreen/internal/process/readiness"
+	"github.com/bluegreen-go/bluegreen/internal/wait/iolock"
 	"github.com/bluegreen-go/bluegreen/rpc/internal/workaround"
 )
 

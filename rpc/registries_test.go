@@ -4,11 +4,11 @@ import (
 	"testing"
 
 	"github.com/bluegreen-go/bluegreen/devstack"
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/internal/test/dubbotest"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 	"github.com/bluegreen-go/bluegreen/internal/test/tier"
-	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 // A caller with two registries keeps colour and share, whichever registry has which colour: it
@@ -92,7 +92,7 @@ func TestLaneInAnotherRegistry(t *testing.T) {
 	tier.Processes(t)
 	t.Parallel()
 	w := newTestRegistry(t)
-	put(t, w.nacosServer, sdk.IndexDataID, `{apiVersion: bluegreen/v1, revision: 9, settings: {jitterMax: 0s}, lanes: {f-1: {services: [order]}}}`)
+	put(t, w.nacosServer, catalog.Index, `{apiVersion: bluegreen/v1, revision: 9, settings: {jitterMax: 0s}, lanes: {f-1: {services: [order]}}}`)
 	other := devstack.RunT(t)
 	start := func(app, lane, registry string, more ...string) *dubbotest.Node {
 		cfg := w.config(app, "")

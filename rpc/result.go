@@ -12,8 +12,8 @@ import (
 	"dubbo.apache.org/dubbo-go/v3/protocol/result"
 	triple "dubbo.apache.org/dubbo-go/v3/protocol/triple/triple_protocol"
 
-	"github.com/bluegreen-go/bluegreen/internal/encodable"
-	"github.com/bluegreen-go/bluegreen/internal/outcome"
+	"github.com/bluegreen-go/bluegreen/internal/report/outcome"
+	"github.com/bluegreen-go/bluegreen/internal/request/encodable"
 	"github.com/bluegreen-go/bluegreen/rpc/internal/workaround"
 	"github.com/bluegreen-go/bluegreen/tracing"
 )

@@ -11,7 +11,7 @@ import (
 	"dubbo.apache.org/dubbo-go/v3/common/extension"
 	"dubbo.apache.org/dubbo-go/v3/protocol/base"
 
-	"github.com/bluegreen-go/bluegreen/registry/route"
+	"github.com/bluegreen-go/bluegreen/internal/registry/route"
 )
 
 // ruleRouters holds the other routers of the chain that a colorRouter belongs to: those for tags,

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/bluegreen-go/bluegreen/devstack"
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 	"github.com/bluegreen-go/bluegreen/rpc"
@@ -29,7 +30,7 @@ func publish(t *testing.T, dev *devstack.Server, index int64, channels ...*sdk.C
 	if err != nil {
 		t.Fatal(err)
 	}
-	put(t, dev, sdk.IndexDataID, doc)
+	put(t, dev, catalog.Index, doc)
 }
 
 func put(t *testing.T, dev *devstack.Server, dataID, doc string) {

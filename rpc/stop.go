@@ -10,8 +10,8 @@ import (
 	"dubbo.apache.org/dubbo-go/v3/graceful_shutdown"
 	"dubbo.apache.org/dubbo-go/v3/metrics/probe"
 
-	"github.com/bluegreen-go/bluegreen/internal/background"
-	"github.com/bluegreen-go/bluegreen/internal/stopphase"
+	"github.com/bluegreen-go/bluegreen/internal/process/background"
+	"github.com/bluegreen-go/bluegreen/internal/process/stopphase"
 	"github.com/bluegreen-go/bluegreen/rpc/internal/workaround"
 )
 

@@ -9,7 +9,7 @@ import (
 	"dubbo.apache.org/dubbo-go/v3/common/constant"
 )
 
-// timeoutSection is the part of the report that control/store reads to find out how long a call can last.
+// timeoutSection is the part of the report that internal/control/store reads to find out how long a call can last.
 type timeoutSection struct{ ClientTimeout time.Duration }
 
 // defaultTimeout is the timeout of dubbo-go's calls. Control assumes it, so it needs no report.

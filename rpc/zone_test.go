@@ -10,6 +10,7 @@ import (
 	"dubbo.apache.org/dubbo-go/v3/protocol/base"
 	"dubbo.apache.org/dubbo-go/v3/protocol/result"
 
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/registry"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/tracing"
@@ -67,7 +68,7 @@ func TestRegistryWithoutSuitableInstanceIsSkipped(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				source.Put(sdk.IndexDataID, "{apiVersion: bluegreen/v1, revision: 9, channels: {checkout: 7}, lanes: {f-1: {services: [order]}}}")
+				source.Put(catalog.Index, "{apiVersion: bluegreen/v1, revision: 9, channels: {checkout: 7}, lanes: {f-1: {services: [order]}}}")
 				p := newCallPathFrom(t, sdk.Identity{Service: "gateway"}, source)
 				top, all, name := newMultiRegistryRouter(p, c.registries...)
 				var got []string

@@ -3,6 +3,8 @@ package sdk
 import (
 	"strings"
 	"testing"
+
+	"github.com/bluegreen-go/bluegreen/internal/rules/condition"
 )
 
 func TestNoAllocations(t *testing.T) {
@@ -10,7 +12,7 @@ func TestNoAllocations(t *testing.T) {
 	c := w.start()
 	defer w.stop()
 	w.awaitLoaded()
-	staff := EntryRule{Name: "staff", Color: Blue, When: []Condition{{Attribute: "user", In: []string{"ann"}}}}
+	staff := EntryRule{Name: "staff", Color: Blue, When: []condition.Condition{{Attribute: "user", In: []string{"ann"}}}}
 	r := rulesOf(channel(withEntryRules(staff), func(c *Channel) { c.Key = "user" }), channel(withName("stock", "stock")), channel(withName("far", "far"), makeIdle))
 	out := Caller{Service: "gateway"}
 	both, trail := LiveOf(Blue, Green), []Decision{{Channel: "shop", Color: Blue, From: Blue, Revision: 1}, {Channel: "far", Color: Blue, From: Blue, Revision: 9}}

@@ -4,7 +4,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/bluegreen-go/bluegreen/sdk/condition"
+	"github.com/bluegreen-go/bluegreen/internal/rules/condition"
 )
 
 // candidateIndex finds the rules that can match a request without evaluating each of them. Most rules
@@ -36,7 +36,7 @@ func (s *candidateIndex[T]) candidates(all []*T, r *condition.Request, seen *con
 
 // newCandidateIndex builds a candidate index by the attribute that excludes the most rules. when[i] holds
 // the conditions of all[i].
-func newCandidateIndex[T any](all []*T, when [][]Condition, compiler *condition.Compiler) (s candidateIndex[T]) {
+func newCandidateIndex[T any](all []*T, when [][]condition.Condition, compiler *condition.Compiler) (s candidateIndex[T]) {
 	attribute := mostSelectiveAttribute(when)
 	if attribute == "" {
 		return s
@@ -44,7 +44,7 @@ func newCandidateIndex[T any](all []*T, when [][]Condition, compiler *condition.
 	s.attribute, s.rulesByValue = compiler.Attribute(attribute), map[string][]*T{}
 	size := 0
 	for i, e := range all {
-		at := slices.IndexFunc(when[i], func(q Condition) bool { return q.Attribute == attribute && len(q.In) > 0 })
+		at := slices.IndexFunc(when[i], func(q condition.Condition) bool { return q.Attribute == attribute && len(q.In) > 0 })
 		if at < 0 {
 			for v := range s.rulesByValue {
 				s.rulesByValue[v] = append(s.rulesByValue[v], e)
@@ -74,7 +74,7 @@ func newCandidateIndex[T any](all []*T, when [][]Condition, compiler *condition.
 
 // mostSelectiveAttribute returns the attribute whose values exclude the most rules on average; "" if no
 // attribute excludes any.
-func mostSelectiveAttribute(when [][]Condition) (best string) {
+func mostSelectiveAttribute(when [][]condition.Condition) (best string) {
 	type use struct {
 		rules, values int
 		distinct      map[string]bool
@@ -82,7 +82,7 @@ func mostSelectiveAttribute(when [][]Condition) (best string) {
 	uses := map[string]*use{}
 	for _, conditions := range when {
 		for i, q := range conditions {
-			if len(q.In) == 0 || slices.ContainsFunc(conditions[:i], func(b Condition) bool { return b.Attribute == q.Attribute && len(b.In) > 0 }) {
+			if len(q.In) == 0 || slices.ContainsFunc(conditions[:i], func(b condition.Condition) bool { return b.Attribute == q.Attribute && len(b.In) > 0 }) {
 				continue
 			}
 			u := uses[q.Attribute]

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/catalog"
-	"github.com/bluegreen-go/bluegreen/sdk/condition"
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
+	"github.com/bluegreen-go/bluegreen/internal/rules/condition"
 )
 
 // APIVersion is the version of the rule documents that this package writes.
@@ -16,13 +16,11 @@ const APIVersion = "bluegreen/v1"
 // Names of the rule documents in the configuration store. Each channel has its own document, so that
 // an invalid or large one does not affect the other channels.
 const (
-	Group         = "BLUE_GREEN"    // the default configuration group
-	IndexDataID   = catalog.Index   // the index document
-	ChannelPrefix = catalog.Channel // + channel name: one document per channel
+	Group = "BLUE_GREEN" // the default configuration group
 )
 
 // ChannelDataID returns the name of a channel's document.
-func ChannelDataID(channel string) string { return ChannelPrefix + channel }
+func ChannelDataID(channel string) string { return catalog.Channel + channel }
 
 // State is the state of a channel: idle, or active during a release.
 type State string

@@ -11,12 +11,12 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/follow"
-	"github.com/bluegreen-go/bluegreen/internal/kept"
-	"github.com/bluegreen-go/bluegreen/internal/listdemand"
-	"github.com/bluegreen-go/bluegreen/internal/outcome"
-	"github.com/bluegreen-go/bluegreen/internal/readiness"
-	"github.com/bluegreen-go/bluegreen/internal/wake"
+	"github.com/bluegreen-go/bluegreen/internal/process/readiness"
+	"github.com/bluegreen-go/bluegreen/internal/report/outcome"
+	"github.com/bluegreen-go/bluegreen/internal/rules/follow"
+	"github.com/bluegreen-go/bluegreen/internal/rules/kept"
+	"github.com/bluegreen-go/bluegreen/internal/rules/listdemand"
+	"github.com/bluegreen-go/bluegreen/internal/wait/wake"
 )
 
 // Client follows the traffic rules for one process. Create one with [NewClient] and share it; all

@@ -9,6 +9,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 )
 
 var errDown = errors.New("source is down")
@@ -104,7 +106,7 @@ func TestWaitLoadedObeysItsContext(t *testing.T) {
 func TestEmptySourceMeansNoChannels(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newTestClient(t)
-		w.source.Put(IndexDataID, "")
+		w.source.Put(catalog.Index, "")
 		c := w.start()
 		defer w.stop()
 		if err := c.WaitLoaded(t.Context()); err != nil {

@@ -5,6 +5,9 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
+	"github.com/bluegreen-go/bluegreen/internal/rules/follow"
 )
 
 // withClient runs f on a client that follows channel shop at revision 5.
@@ -36,9 +39,9 @@ func TestRefusedDocuments(t *testing.T) {
 		{"both shares 0", rev(6, withShare(0, 0)), "both shares are 0"},
 		{"share below consuming", rev(6, withStage(Registered, Full)), "the colour is at stage registered"},
 		{"no colour at full", rev(6, withStage(Consuming, Consuming)), "at least one colour must be at stage full"},
-		{"the document's revision is older than the revision in use", rev(4), ErrGoesBack.Error()},
-		{"the document has changed without a new revision", rev(5, withShare(1, 9)), ErrSameRev.Error()},
-		{"deleted", "", ErrGone.Error()},
+		{"the document's revision is older than the revision in use", rev(4), follow.ErrOlderRevision.Error()},
+		{"the document has changed without a new revision", rev(5, withShare(1, 9)), follow.ErrSameRevision.Error()},
+		{"deleted", "", follow.ErrGone.Error()},
 		{"another channel's", rev(6, withName("other", "order")), ErrWrongName.Error()},
 		{"1 MB", rev(6) + string(make([]byte, 1<<20)), ErrTooLarge.Error()},
 	}
@@ -76,7 +79,7 @@ func TestRefusedDocuments(t *testing.T) {
 // problem ends, even if the push is lost.
 func TestRestoringDocumentClearsProblem(t *testing.T) {
 	for _, lost := range []bool{false, true} {
-		for _, dataID := range []string{IndexDataID, ChannelDataID("shop")} {
+		for _, dataID := range []string{catalog.Index, ChannelDataID("shop")} {
 			t.Run(fmt.Sprintf("%s lost=%v", dataID, lost), func(t *testing.T) {
 				withClient(t, func(t *testing.T, w *testClient) {
 					good, _ := w.source.Load(t.Context(), dataID)
@@ -286,7 +289,7 @@ func TestChannelsThatLeaveTheIndex(t *testing.T) {
 		delete(w.index.Channels, "kept")
 		w.withRunLoopBlocked(func() {
 			w.source.replay(ChannelDataID("gone"), "")
-			w.source.replay(IndexDataID, document(t, indexOf(100, w.index.Channels)))
+			w.source.replay(catalog.Index, document(t, indexOf(100, w.index.Channels)))
 		})
 		w.wantProblem("not in the index")
 		r := w.client.Rules()
@@ -318,15 +321,15 @@ func (s *countingSource) watcherCount(dataID string) int {
 
 func TestOlderOrMissingIndex(t *testing.T) {
 	for name, tt := range map[string]struct{ doc, problem string }{
-		"back":  {"apiVersion: bluegreen/v1\nrevision: 1\n", ErrGoesBack.Error()},
-		"other": {"apiVersion: bluegreen/v1\nrevision: 2\n", ErrSameRev.Error()},
-		"gone":  {"", ErrGone.Error()},
+		"back":  {"apiVersion: bluegreen/v1\nrevision: 1\n", follow.ErrOlderRevision.Error()},
+		"other": {"apiVersion: bluegreen/v1\nrevision: 2\n", follow.ErrSameRevision.Error()},
+		"gone":  {"", follow.ErrGone.Error()},
 		"two":   {"apiVersion: bluegreen/v1\nrevision: 0\nchannels: {A: 0, B: 0, C: 0}\n", "revision"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			withClient(t, func(t *testing.T, w *testClient) {
 				w.putIndex() // revision 2
-				w.source.Put(IndexDataID, tt.doc)
+				w.source.Put(catalog.Index, tt.doc)
 				time.Sleep(time.Hour)
 				w.wantRevision(5)
 				w.wantProblem(tt.problem)

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/pause"
-	"github.com/bluegreen-go/bluegreen/internal/wiretext"
+	"github.com/bluegreen-go/bluegreen/internal/report/wiretext"
+	"github.com/bluegreen-go/bluegreen/internal/wait/pause"
 )
 
 // checkConvergence checks whether every part follows the rules, and stores the result. Only the run loop

@@ -4,7 +4,7 @@ import (
 	"encoding/binary"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/sdk/condition"
+	"github.com/bluegreen-go/bluegreen/internal/rules/condition"
 )
 
 // Reason is the reason for a decision.

@@ -10,6 +10,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/bluegreen-go/bluegreen/internal/rules/condition"
 	"github.com/bluegreen-go/bluegreen/internal/test/property"
 )
 
@@ -35,7 +36,7 @@ func genChannel(name string) *rapid.Generator[*Channel] {
 		if rapid.Bool().Draw(t, "entry") {
 			ch.Requires = []string{"entry-rules"}
 			ch.Entry = []EntryRule{{Name: "staff", Color: rapid.SampledFrom([]Color{Blue, Green}).Draw(t, "entry color"),
-				When: []Condition{{Attribute: "user", Prefix: "a"}}}}
+				When: []condition.Condition{{Attribute: "user", Prefix: "a"}}}}
 		}
 		return ch
 	})

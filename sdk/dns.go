@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/bluegreen-go/bluegreen/internal/kubedns"
+	"github.com/bluegreen-go/bluegreen/internal/registry/kubedns"
 )
 
 // DNSName is a Kubernetes Service by which callers reach a service of the channel. The Services NAME-blue

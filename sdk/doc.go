@@ -3,8 +3,6 @@
 // start with the root package, and need only a few names from here, such as [Color] and
 // [WithLogger].
 //
-// This package is stable: it stays compatible, and still gets new features.
-//
 // A [Channel] is a named list of services that are released together. The instances of each
 // service are split permanently into a blue and a green half ([Color]). While a channel is
 // active, every request gets its colour once, at its root, and keeps it.

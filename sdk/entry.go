@@ -9,23 +9,20 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/input/value"
-	"github.com/bluegreen-go/bluegreen/sdk/condition"
+	"github.com/bluegreen-go/bluegreen/internal/rules/condition"
 )
 
 // EntryRule sends requests with certain attributes to a colour, before the share decides. All
 // conditions must match. The rules are evaluated in order. A rule is skipped if its colour has no
 // share or if it has expired.
 type EntryRule struct {
-	Name    string      `yaml:"name" json:"name"`
-	Comment string      `yaml:"comment,omitempty" json:"comment,omitempty"`
-	When    []Condition `yaml:"when" json:"when"`
-	Color   Color       `yaml:"color" json:"color"`
-	Owner   string      `yaml:"owner,omitempty" json:"owner,omitempty"` // person or team that is responsible for the rule
-	Expires time.Time   `yaml:"expires,omitempty" json:"expires,omitzero"`
+	Name    string                `yaml:"name" json:"name"`
+	Comment string                `yaml:"comment,omitempty" json:"comment,omitempty"`
+	When    []condition.Condition `yaml:"when" json:"when"`
+	Color   Color                 `yaml:"color" json:"color"`
+	Owner   string                `yaml:"owner,omitempty" json:"owner,omitempty"` // person or team that is responsible for the rule
+	Expires time.Time             `yaml:"expires,omitempty" json:"expires,omitzero"`
 }
-
-// Condition is a condition on a request; see package condition.
-type Condition = condition.Condition
 
 // Ignored tells why the root could not use a part of the request. It does not travel with the
 // request.
@@ -69,7 +66,7 @@ func (c *compiledChannel) compile(lists map[string]*condition.List) (errs []erro
 	if c.Key != "" {
 		c.key = compiler.Attribute(c.Key)
 	}
-	var when [][]Condition
+	var when [][]condition.Condition
 	for i := range c.Entry {
 		rule := &c.Entry[i]
 		compiler.Salt = strings.Join([]string{c.Name, c.hashSalt(), rule.Name}, "\n")
@@ -80,7 +77,7 @@ func (c *compiledChannel) compile(lists map[string]*condition.List) (errs []erro
 		}
 		errs = append(errs, unknownTimeZoneErrors(fmt.Sprintf("entry[%d].when", i), rule.When)...)
 		prefix := entryReasonPrefix
-		walkConditions(rule.When, func(q *Condition) {
+		walkConditions(rule.When, func(q *condition.Condition) {
 			if q.Chance != 0 {
 				prefix = chanceReasonPrefix
 			}
@@ -98,8 +95,8 @@ func (c *compiledChannel) compile(lists map[string]*condition.List) (errs []erro
 
 // unknownTimeZoneErrors returns an error for each time zone that this process does not know. Conditions
 // with such a zone match nothing here, but may match in other processes.
-func unknownTimeZoneErrors(field string, when []Condition) (errs []error) {
-	walkConditions(when, func(q *Condition) {
+func unknownTimeZoneErrors(field string, when []condition.Condition) (errs []error) {
+	walkConditions(when, func(q *condition.Condition) {
 		if q.Time == nil {
 			return
 		}
@@ -110,7 +107,7 @@ func unknownTimeZoneErrors(field string, when []Condition) (errs []error) {
 	return errs
 }
 
-func walkConditions(when []Condition, f func(*Condition)) {
+func walkConditions(when []condition.Condition, f func(*condition.Condition)) {
 	for i := range when {
 		when[i].Walk(f)
 	}
@@ -200,9 +197,9 @@ func (c *Channel) validateEntry(v *validator) {
 	}
 }
 
-func (c *Channel) validateCondition(v *validator, field string, q *Condition) {
+func (c *Channel) validateCondition(v *validator, field string, q *condition.Condition) {
 	q.Validate(func(below string, err error) { v.check(false, strings.TrimSuffix(field+"."+below, "."), "%v", err) })
-	q.Walk(func(q *Condition) {
+	q.Walk(func(q *condition.Condition) {
 		v.check(q.Attribute == "" || c.allowsAttribute(q.Attribute), field+".attribute", "unknown attribute %q (the document declares the attributes %q)", q.Attribute, c.Attributes)
 	})
 }
@@ -218,7 +215,7 @@ func (c *Channel) allowsAttribute(attribute string) bool {
 // joined.
 func (c *Channel) Review(now time.Time) error {
 	var v validator
-	rules := make([][]Condition, len(c.Entry))
+	rules := make([][]condition.Condition, len(c.Entry))
 	for i := range c.Entry {
 		rules[i] = c.Entry[i].When
 	}
@@ -232,7 +229,7 @@ func (c *Channel) Review(now time.Time) error {
 			v.check(false, field+".when", "rule %s can never match: %s", e.Name, why)
 		}
 		v.check(e.Expires.IsZero() || now.Before(e.Expires), field+".expires", "rule %s has expired", e.Name)
-		walkConditions(e.When, func(q *Condition) {
+		walkConditions(e.When, func(q *condition.Condition) {
 			if q.Time != nil {
 				err := q.Time.Validate()
 				v.check(err == nil, field+".when", "%v", err)

@@ -3,6 +3,8 @@ package sdk
 import (
 	"strconv"
 	"testing"
+
+	"github.com/bluegreen-go/bluegreen/internal/rules/condition"
 )
 
 func attributes(kv ...string) Attributes {
@@ -21,8 +23,8 @@ func withEntryRules(rules ...EntryRule) func(*Channel) {
 }
 
 func TestEntryRules(t *testing.T) {
-	staff := EntryRule{Name: "staff", Color: Blue, When: []Condition{{Attribute: "user", In: []string{"ann", "bob"}}}}
-	lab := EntryRule{Name: "lab", Color: Green, When: []Condition{{Attribute: "user", In: []string{"bob"}}, {Attribute: "ip", Prefix: "10."}}}
+	staff := EntryRule{Name: "staff", Color: Blue, When: []condition.Condition{{Attribute: "user", In: []string{"ann", "bob"}}}}
+	lab := EntryRule{Name: "lab", Color: Green, When: []condition.Condition{{Attribute: "user", In: []string{"bob"}}, {Attribute: "ip", Prefix: "10."}}}
 	tests := []struct {
 		name  string
 		rules *Rules

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"golang.org/x/sync/errgroup"
+
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 )
 
 const (
@@ -44,13 +46,13 @@ func (c *Client) finishReadRound(readErr error) {
 // push only means that the document must be read again. applyPushes returns true if the index must
 // be read again.
 func (c *Client) applyPushes(inbox map[string][]string) (readIndex bool) {
-	for _, text := range inbox[IndexDataID] {
+	for _, text := range inbox[catalog.Index] {
 		c.state.setIndex(text)
 		readIndex = c.state.index.problem != nil
 	}
 	c.state.applyLists(inbox)
 	for _, dataID := range slices.Sorted(maps.Keys(inbox)) {
-		name, ok := strings.CutPrefix(dataID, ChannelPrefix)
+		name, ok := strings.CutPrefix(dataID, catalog.Channel)
 		for _, text := range inbox[dataID] {
 			if ok && c.state.isKnownChannel(name) {
 				c.state.setChannel(name, text)
@@ -84,8 +86,8 @@ func (c *Client) readOutdatedDocuments(ctx context.Context, poll bool) (err erro
 
 // pollIndex watches and reads the index.
 func (c *Client) pollIndex(ctx context.Context) error {
-	c.follower.Watch(IndexDataID)
-	text, err := c.loadDocument(ctx, IndexDataID)
+	c.follower.Watch(catalog.Index)
+	text, err := c.loadDocument(ctx, catalog.Index)
 	if err == nil {
 		c.state.setIndex(text)
 	}

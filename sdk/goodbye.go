@@ -8,15 +8,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/catalog"
-	"github.com/bluegreen-go/bluegreen/internal/pause"
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
+	"github.com/bluegreen-go/bluegreen/internal/wait/pause"
 )
-
-// GoodbyePrefix and a number below 16 form the name of a document. It lists the boot IDs of
-// processes that shut down in order while a channel was active. The report of such a process ends
-// with the process. If no command runs at that moment, control needs the document to distinguish
-// the process from a lost one.
-const GoodbyePrefix = catalog.Goodbye
 
 const (
 	exitRecordDocuments = 16   // number of documents; with several, processes that end at the same time rarely conflict
@@ -42,7 +36,7 @@ func (g *exitRecords) Validate() error {
 }
 
 func exitRecordDataID(boot string) string {
-	return fmt.Sprintf("%s%d", GoodbyePrefix, crc32.ChecksumIEEE([]byte(boot))%exitRecordDocuments)
+	return fmt.Sprintf("%s%d", catalog.Goodbye, crc32.ChecksumIEEE([]byte(boot))%exitRecordDocuments)
 }
 
 func parseExitRecords(dataID, text string) (*exitRecords, error) {

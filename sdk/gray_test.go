@@ -11,8 +11,9 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/bluegreen-go/bluegreen/internal/rules/condition"
+	"github.com/bluegreen-go/bluegreen/internal/rules/follow"
 	"github.com/bluegreen-go/bluegreen/internal/test/property"
-	"github.com/bluegreen-go/bluegreen/sdk/condition"
 )
 
 // hundredRules returns 100 rules. A request of the user matches only the last one.
@@ -22,7 +23,7 @@ func hundredRules(user string) (rules []EntryRule) {
 		if i == 99 {
 			who = user
 		}
-		rules = append(rules, EntryRule{Name: fmt.Sprintf("rule-%d", i), Color: Blue, When: []Condition{
+		rules = append(rules, EntryRule{Name: fmt.Sprintf("rule-%d", i), Color: Blue, When: []condition.Condition{
 			{Attribute: "country", In: []string{"cn", "de"}}, {Attribute: "user", In: []string{who}},
 		}})
 	}
@@ -53,7 +54,7 @@ func BenchmarkHundredRules(b *testing.B) {
 
 func TestEntryRuleExpires(t *testing.T) {
 	noon := time.Date(2026, 11, 21, 12, 0, 0, 0, time.UTC)
-	staff := EntryRule{Name: "staff", Color: Blue, Owner: "ann", Expires: noon, When: []Condition{{Attribute: "user", In: []string{"ann"}}}}
+	staff := EntryRule{Name: "staff", Color: Blue, Owner: "ann", Expires: noon, When: []condition.Condition{{Attribute: "user", In: []string{"ann"}}}}
 	r := rulesOf(channel(withEntryRules(staff), withShare(1, 1<<20)))
 	at := func(now func() time.Time) Reason {
 		return r.DecideRoot(Caller{}, Request{Attributes: attributes("user", "ann"), Now: now}, nil)[0].Reason
@@ -70,8 +71,8 @@ func TestEntryRuleExpires(t *testing.T) {
 }
 
 func TestIgnoredRulesAreReported(t *testing.T) {
-	staff := EntryRule{Name: "staff", Color: Blue, When: []Condition{{Not: &Condition{Attribute: "city", In: []string{"x"}}}}}
-	lucky := EntryRule{Name: "lucky", Color: Green, When: []Condition{{Chance: 100}}}
+	staff := EntryRule{Name: "staff", Color: Blue, When: []condition.Condition{{Not: &condition.Condition{Attribute: "city", In: []string{"x"}}}}}
+	lucky := EntryRule{Name: "lucky", Color: Green, When: []condition.Condition{{Chance: 100}}}
 	r := rulesOf(channel(withEntryRules(staff, lucky)))
 	d := r.DecideRoot(Caller{}, Request{}, nil)[0]
 	if d.Ignored != IgnoredAttribute || d.Ignored.String() != "attribute" || d.Reason != "chance:lucky" {
@@ -168,7 +169,7 @@ func putList(t *testing.T, s *MemorySource, revision int64, ids string) {
 // version is invalid, the last good one stays in force.
 func TestListsAreFollowed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		friends := EntryRule{Name: "friends", Color: Blue, When: []Condition{{Attribute: "user", List: "friends"}}}
+		friends := EntryRule{Name: "friends", Color: Blue, When: []condition.Condition{{Attribute: "user", List: "friends"}}}
 		source, err := NewMemorySource(channel(withEntryRules(friends), withShare(1, 1<<20)))
 		if err != nil {
 			t.Fatal(err)
@@ -191,7 +192,7 @@ func TestListsAreFollowed(t *testing.T) {
 			}
 		}
 		is("without the list", "ann", ByShare)
-		if p := c.Rules().Problems(); len(p) != 1 || !errors.Is(p[0].Err, ErrGone) {
+		if p := c.Rules().Problems(); len(p) != 1 || !errors.Is(p[0].Err, follow.ErrGone) {
 			t.Errorf("problems %v, want the list that is not there", p)
 		}
 		putList(t, source, 1, "ann")
@@ -203,12 +204,12 @@ func TestListsAreFollowed(t *testing.T) {
 		is("with a broken one", "bob", "entry:friends")
 		putList(t, source, 1, "ann")
 		is("with an older one", "bob", "entry:friends")
-		if p := c.Rules().Problems(); len(p) != 1 || !errors.Is(p[0].Err, ErrGoesBack) {
+		if p := c.Rules().Problems(); len(p) != 1 || !errors.Is(p[0].Err, follow.ErrOlderRevision) {
 			t.Errorf("problems %v, want the older one", p)
 		}
 		putList(t, source, 2, "ann")
 		is("with other ids at the same revision", "bob", "entry:friends")
-		if p := c.Rules().Problems(); len(p) != 1 || !errors.Is(p[0].Err, ErrSameRev) {
+		if p := c.Rules().Problems(); len(p) != 1 || !errors.Is(p[0].Err, follow.ErrSameRevision) {
 			t.Errorf("problems %v, want the same revision", p)
 		}
 		putList(t, source, 2, "bob")
@@ -223,13 +224,13 @@ func TestListsAreFollowed(t *testing.T) {
 func TestCandidateIndexExcludesNoMatchingRule(t *testing.T) {
 	attribute := rapid.SampledFrom([]string{"user", "city", "tenant"})
 	value := rapid.SampledFrom([]string{"", "a", "b", "c", "d", "e"})
-	one := rapid.Custom(func(t *rapid.T) Condition {
-		in := Condition{Attribute: attribute.Draw(t, "attribute"), In: rapid.SliceOfN(value, 1, 4).Draw(t, "in")}
+	one := rapid.Custom(func(t *rapid.T) condition.Condition {
+		in := condition.Condition{Attribute: attribute.Draw(t, "attribute"), In: rapid.SliceOfN(value, 1, 4).Draw(t, "in")}
 		switch rapid.IntRange(0, 5).Draw(t, "kind") {
 		case 0:
-			return Condition{Not: &in}
+			return condition.Condition{Not: &in}
 		case 1:
-			return Condition{Any: []Condition{in, {Attribute: "city", Prefix: "a"}}}
+			return condition.Condition{Any: []condition.Condition{in, {Attribute: "city", Prefix: "a"}}}
 		}
 		return in
 	})

@@ -10,6 +10,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 )
 
 // channel returns a valid active channel "shop" of order and payment, changed by edit.
@@ -197,7 +199,7 @@ func (w *testClient) put(ch *Channel) { w.source.Put(ChannelDataID(ch.Name), doc
 
 func (w *testClient) putIndex() {
 	w.index.Revision++
-	w.source.Put(IndexDataID, document(w.t, w.index))
+	w.source.Put(catalog.Index, document(w.t, w.index))
 }
 
 // wantRevision checks the revision of channel shop that the client follows; 0: no channel.

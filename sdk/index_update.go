@@ -4,13 +4,15 @@ import (
 	"maps"
 	"strconv"
 	"strings"
+
+	"github.com/bluegreen-go/bluegreen/internal/input/fields"
 )
 
 // withNewRevisions returns the index of text if that differs from oldText, the text of ix, only in revisions.
 // Otherwise it returns nil. Each publish of any team makes such a change, and the YAML reader would cost every
 // process about a kilobyte for each channel and service.
 func (ix *Index) withNewRevisions(oldText, text string) *Index {
-	if len(text) > MaxDocument || strings.ContainsAny(oldText, "&\r") { // an anchor could repeat a number elsewhere
+	if len(text) > fields.MaxSize || strings.ContainsAny(oldText, "&\r") { // an anchor could repeat a number elsewhere
 		return nil
 	}
 	next, section := *ix, ""

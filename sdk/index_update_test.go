@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"testing/synctest"
+
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 )
 
 func FuzzNewRevisionsAgreeWithTheYAMLReader(f *testing.F) {
@@ -71,7 +73,7 @@ func TestChangeOfAChannelAllocatesLittleForTheOthers(t *testing.T) {
 				texts = append(texts, document(t, channel(withName("team-0", "team-0"), withRevision(revision))), document(t, index))
 			}
 			allocations[count] = testing.AllocsPerRun(10, func() {
-				for _, id := range []string{ChannelDataID("team-0"), IndexDataID} {
+				for _, id := range []string{ChannelDataID("team-0"), catalog.Index} {
 					w.source.Put(id, texts[0])
 					texts = texts[1:]
 					synctest.Wait()

@@ -6,7 +6,9 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/bluegreen-go/bluegreen/internal/kept"
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
+	"github.com/bluegreen-go/bluegreen/internal/rules/follow"
+	"github.com/bluegreen-go/bluegreen/internal/rules/kept"
 )
 
 // sourceName identifies the source in the last-good file. It is never empty.
@@ -33,7 +35,7 @@ func (s *ruleState) resumeReleases(f *lastGoodRules) {
 }
 
 func isDocumentLost(problem error) bool {
-	return errors.Is(problem, ErrGone) || errors.Is(problem, ErrGoesBack)
+	return errors.Is(problem, follow.ErrGone) || errors.Is(problem, follow.ErrOlderRevision)
 }
 
 // reportLostDocuments puts the documents that the source has lost into the next report: the index, the active
@@ -46,9 +48,9 @@ func (c *Client) reportLostDocuments() {
 			text, revision = h.textBeforeStart, ix.Revision
 		}
 	}
-	c.savedDocuments.SetLost(IndexDataID, text != "" && isDocumentLost(h.problem), revision, text)
+	c.savedDocuments.SetLost(catalog.Index, text != "" && isDocumentLost(h.problem), revision, text)
 	for _, was := range c.savedDocuments.LostCopies() {
-		if name, ok := strings.CutPrefix(was.ID, ChannelPrefix); ok && c.state.channels[name] == nil {
+		if name, ok := strings.CutPrefix(was.ID, catalog.Channel); ok && c.state.channels[name] == nil {
 			c.savedDocuments.SetLost(was.ID, false, 0, "")
 		}
 	}
@@ -80,7 +82,7 @@ func (c *Client) addLostDocuments(r *Report) (changeKeys []string) {
 		data, _ := json.Marshal(doc) // strings, numbers and bytes cannot fail
 		r.Sections[kept.Section] = append(r.Sections[kept.Section], data)
 		changeKeys = append(changeKeys, fmt.Sprint(doc.ID, " ", doc.Revision))
-		if doc.ID != IndexDataID && !strings.HasPrefix(doc.ID, ChannelPrefix) {
+		if doc.ID != catalog.Index && !strings.HasPrefix(doc.ID, catalog.Channel) {
 			r.Problems = append(r.Problems, fmt.Sprintf("%s: the document is missing or has an older revision; keeping revision %d", doc.ID, doc.Revision))
 		}
 	}

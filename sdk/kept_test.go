@@ -5,7 +5,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/kept"
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
+	"github.com/bluegreen-go/bluegreen/internal/rules/kept"
 )
 
 // otherSource is a source at another location.
@@ -19,7 +20,7 @@ func TestRestartAfterTheSourceHasLostItsData(t *testing.T) {
 		path := lastGoodFile(t, drained)
 		synctest.Test(t, func(t *testing.T) {
 			w := newTestClient(t)
-			w.source.Put(IndexDataID, "")
+			w.source.Put(catalog.Index, "")
 			w.source.Put(ChannelDataID("shop"), stored)
 			w.start(WithLastGoodFile(path))
 			time.Sleep(time.Minute)
@@ -51,7 +52,7 @@ func TestLastGoodFileOfAnotherSourceIsNotDataLoss(t *testing.T) {
 	path := lastGoodFile(t, channel())
 	synctest.Test(t, func(t *testing.T) {
 		w := newTestClient(t)
-		w.source.Put(IndexDataID, "")
+		w.source.Put(catalog.Index, "")
 		var err error
 		if w.client, err = NewClient(blueOrderIdentity, otherSource{w.source}, w.options(WithLastGoodFile(path))...); err != nil {
 			t.Fatal(err)
@@ -65,7 +66,7 @@ func TestLastGoodFileOfAnotherSourceIsNotDataLoss(t *testing.T) {
 func TestLossWithoutAPushIsFoundByThePoll(t *testing.T) {
 	withClient(t, func(t *testing.T, w *testClient) {
 		w.source.set(func() { w.source.dropsPushes = true })
-		w.source.Put(IndexDataID, "")
+		w.source.Put(catalog.Index, "")
 		w.source.Put(ChannelDataID("shop"), "")
 		time.Sleep(time.Minute)
 		synctest.Wait()

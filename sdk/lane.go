@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/input/value"
-	"github.com/bluegreen-go/bluegreen/sdk/condition"
+	"github.com/bluegreen-go/bluegreen/internal/rules/condition"
 )
 
 // EnvLane is the environment variable with the lane of a process. A process in a lane has no
@@ -32,7 +32,7 @@ type Lane struct {
 	Services []string `yaml:"services,flow" json:"services"`            // services with instances in the lane
 	// When selects requests for the lane by their attributes, at the root. All conditions must
 	// match. If it is empty, requests enter only through Settings.LaneHeader.
-	When []Condition `yaml:"when,omitempty" json:"when,omitempty"`
+	When []condition.Condition `yaml:"when,omitempty" json:"when,omitempty"`
 	// Closing lanes accept no new requests.
 	Closing bool      `yaml:"closing,omitempty" json:"closing,omitempty"`
 	By      string    `yaml:"by,omitempty" json:"by,omitempty"`
@@ -63,7 +63,7 @@ func (r *Rules) compileLanes(lists map[string]*condition.List) {
 	if r.index.Settings.LaneHeader != "" {
 		r.lanes.header = compiler.Attribute(r.index.Settings.LaneHeader)
 	}
-	var when [][]Condition
+	var when [][]condition.Condition
 	for _, name := range slices.Sorted(maps.Keys(r.index.Lanes)) {
 		def := r.index.Lanes[name]
 		l := &compiledLane{Lane: &def, name: name, services: map[string]bool{}}

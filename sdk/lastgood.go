@@ -12,7 +12,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/bluegreen-go/bluegreen/internal/atomicfile"
+	"github.com/bluegreen-go/bluegreen/internal/system/atomicfile"
 )
 
 // lastGoodPath is the content of the last-good file: the documents as read from the source.

@@ -3,6 +3,8 @@ package sdk
 import (
 	"log/slog"
 	"time"
+
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 )
 
 // Link is the state of the connection to the source or to the reporter.
@@ -94,6 +96,6 @@ func (c *Client) recordSourceResult(err error) {
 	c.mu.Unlock()
 	if empty && !was {
 		c.cfg.logger.Warn("bluegreen: the rule source has no index document, so no channel is active",
-			logAttrs(location, slog.String("document", IndexDataID))...)
+			logAttrs(location, slog.String("document", catalog.Index))...)
 	}
 }

@@ -7,6 +7,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 )
 
 // sourceWithLocation is a source with a location.
@@ -85,7 +87,7 @@ func TestUnreadableChannelIsLogged(t *testing.T) {
 func TestMissingIndexIsLogged(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newTestClient(t)
-		w.source.Put(IndexDataID, "")
+		w.source.Put(catalog.Index, "")
 		c := w.start()
 		defer w.stop()
 		time.Sleep(time.Hour)

@@ -7,16 +7,13 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/bluegreen-go/bluegreen/internal/catalog"
-	"github.com/bluegreen-go/bluegreen/internal/follow"
-	"github.com/bluegreen-go/bluegreen/sdk/condition"
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
+	"github.com/bluegreen-go/bluegreen/internal/rules/condition"
+	"github.com/bluegreen-go/bluegreen/internal/rules/follow"
 )
 
-// ListPrefix and the name of a list form the name of its document.
-const ListPrefix = catalog.List
-
 // ListDataID returns the name of a list's document.
-func ListDataID(list string) string { return ListPrefix + list }
+func ListDataID(list string) string { return catalog.List + list }
 
 // Lists returns the sorted names of the lists that the channel's rules use.
 func (c *Channel) Lists() []string {
@@ -33,14 +30,14 @@ func (c *Channel) Lists() []string {
 }
 
 // ListsOf returns the sorted names of the lists that the conditions use.
-func ListsOf(when []Condition) []string {
+func ListsOf(when []condition.Condition) []string {
 	names := map[string]bool{}
 	collectListNames(when, names)
 	return slices.Sorted(maps.Keys(names))
 }
 
-func collectListNames(when []Condition, into map[string]bool) {
-	walkConditions(when, func(q *Condition) {
+func collectListNames(when []condition.Condition, into map[string]bool) {
+	walkConditions(when, func(q *condition.Condition) {
 		if q.List != "" {
 			into[q.List] = true
 		}
@@ -85,7 +82,7 @@ func (s *ruleState) setList(name, text string) {
 
 func parseListUpdate(name, text string, have *condition.List) (*condition.List, error) {
 	if text == "" {
-		return nil, ErrGone
+		return nil, follow.ErrGone
 	}
 	l, err := condition.ParseList(text)
 	if err != nil {
@@ -180,7 +177,7 @@ func (c *Client) readLists(ctx context.Context, poll bool) {
 // applyLists applies the pushed lists.
 func (s *ruleState) applyLists(inbox map[string][]string) {
 	for dataID, texts := range inbox {
-		if name, ok := strings.CutPrefix(dataID, ListPrefix); ok && s.lists[name] != nil {
+		if name, ok := strings.CutPrefix(dataID, catalog.List); ok && s.lists[name] != nil {
 			s.setList(name, texts[len(texts)-1])
 		}
 	}

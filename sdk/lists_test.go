@@ -4,10 +4,12 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/bluegreen-go/bluegreen/internal/rules/condition"
 )
 
 func TestListsOfAnUnrelatedChannelAreLoadedOnDemand(t *testing.T) {
-	friends := withEntryRules(EntryRule{Name: "friends", Color: Blue, When: []Condition{{Attribute: "user", List: "friends"}}})
+	friends := withEntryRules(EntryRule{Name: "friends", Color: Blue, When: []condition.Condition{{Attribute: "user", List: "friends"}}})
 	otherTeam := func(revision int64, unrelated ...string) *Channel {
 		return channel(withName("shop", "stock"), withRevision(revision), friends, func(c *Channel) { c.Reporting = &Reporting{Unrelated: unrelated} })
 	}

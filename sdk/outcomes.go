@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/outcome"
+	"github.com/bluegreen-go/bluegreen/internal/report/outcome"
 )
 
 // outcomeReportInterval is like loadReportInterval, for a process that has counted new outcomes. The gate health

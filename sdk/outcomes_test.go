@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/outcome"
+	"github.com/bluegreen-go/bluegreen/internal/report/outcome"
 )
 
 // TestOutcomesAreReportedSteadily: new outcomes cause a report at their pace, also if the load stays the

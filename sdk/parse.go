@@ -15,9 +15,6 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/input/value"
 )
 
-// MaxDocument is the largest rule document that is read or published, in bytes.
-const MaxDocument = fields.MaxSize
-
 // Features that a document can list in requires.
 const (
 	featureEntryRules  = "entry-rules"
@@ -135,7 +132,7 @@ func (c *Channel) Document() (string, error) { return Render(c) }
 func (ix *Index) Document() (string, error) { return Render(ix) }
 
 // Render returns a value as a YAML document that [ReadStrict] and [Read] accept. The error wraps
-// [ErrTooLarge] if the document is longer than [MaxDocument].
+// [ErrTooLarge] if the document is longer than [fields.MaxSize].
 func Render(v any) (string, error) {
 	v = fields.RenderedForm(v)
 	var b bytes.Buffer
@@ -147,8 +144,8 @@ func Render(v any) (string, error) {
 	if err := enc.Close(); err != nil {
 		return "", err
 	}
-	if b.Len() > MaxDocument {
-		return "", fmt.Errorf("%w: %d bytes (limit %d)", ErrTooLarge, b.Len(), MaxDocument)
+	if b.Len() > fields.MaxSize {
+		return "", fmt.Errorf("%w: %d bytes (limit %d)", ErrTooLarge, b.Len(), fields.MaxSize)
 	}
 	return b.String(), nil
 }
@@ -158,8 +155,8 @@ func decode(doc string, into any, mode fields.Mode) (*yaml.Node, error) {
 	if strings.TrimSpace(doc) == "" {
 		return nil, ErrEmptyDocument
 	}
-	if len(doc) > MaxDocument {
-		return nil, fmt.Errorf("%w: %d bytes (limit %d)", ErrTooLarge, len(doc), MaxDocument)
+	if len(doc) > fields.MaxSize {
+		return nil, fmt.Errorf("%w: %d bytes (limit %d)", ErrTooLarge, len(doc), fields.MaxSize)
 	}
 	root, problems := fields.Read(doc, into, mode)
 	errs := make([]error, len(problems))

@@ -10,6 +10,8 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/bluegreen-go/bluegreen/internal/input/fields"
+	"github.com/bluegreen-go/bluegreen/internal/rules/condition"
 	"github.com/bluegreen-go/bluegreen/internal/test/property"
 )
 
@@ -225,14 +227,14 @@ func TestDocumentIsStable(t *testing.T) {
 			t.Fatal("the index renders differently each time")
 		}
 	}
-	big := channel(func(c *Channel) { c.Publish.Note = strings.Repeat("x", MaxDocument) })
+	big := channel(func(c *Channel) { c.Publish.Note = strings.Repeat("x", fields.MaxSize) })
 	if _, err := big.Document(); !errors.Is(err, ErrTooLarge) {
 		t.Errorf("rendering a document that no reader takes: %v, want %v", err, ErrTooLarge)
 	}
 }
 
 func TestCloneIsDeep(t *testing.T) {
-	ch := channel(withEntryRules(EntryRule{Name: "a", Color: Blue, When: []Condition{{Attribute: "x", In: []string{"y"}}}}))
+	ch := channel(withEntryRules(EntryRule{Name: "a", Color: Blue, When: []condition.Condition{{Attribute: "x", In: []string{"y"}}}}))
 	want := document(t, ch)
 	d := ch.Clone()
 	d.Services[0], d.Requires[0], d.Entry[0].Name = "z", "z", "z"

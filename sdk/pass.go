@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/input/value"
-	"github.com/bluegreen-go/bluegreen/sdk/condition"
+	"github.com/bluegreen-go/bluegreen/internal/rules/condition"
 )
 
 // PassAttribute is the attribute of a request that contains a pass.

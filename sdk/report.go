@@ -61,7 +61,7 @@ type ChannelReport struct {
 	Work      []Work // of this process, if the channel is active and contains its service
 	Load      Load
 	// Outcomes contains the requests, failures and durations of the release, for
-	// control/gate. The text is opaque. It is "" if the channel is idle or the process does not count
+	// internal/control/verdict. The text is opaque. It is "" if the channel is idle or the process does not count
 	// them.
 	Outcomes string `json:",omitempty" yaml:",omitempty"`
 	// Totals contains the results of each operation, like Outcomes. Earlier versions do not report it.

@@ -4,8 +4,8 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/bluegreen-go/bluegreen/internal/inventory"
-	"github.com/bluegreen-go/bluegreen/internal/outcome"
+	"github.com/bluegreen-go/bluegreen/internal/report/inventory"
+	"github.com/bluegreen-go/bluegreen/internal/report/outcome"
 )
 
 // Reporting says how much the processes report about a release. Control derives it from the size of the

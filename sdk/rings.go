@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/input/value"
-	"github.com/bluegreen-go/bluegreen/sdk/condition"
+	"github.com/bluegreen-go/bluegreen/internal/rules/condition"
 )
 
 // Ring is a group of a channel's tenants. The channel's Key identifies the tenant of a request.
@@ -28,12 +28,12 @@ type Ring struct {
 func (r *Ring) listsTenants() bool { return len(r.In) > 0 || r.List != "" }
 
 // memberConditions returns the conditions for the ring's tenants. A tenant meets at least one of them.
-func (r *Ring) memberConditions(key string) (each []Condition) {
+func (r *Ring) memberConditions(key string) (each []condition.Condition) {
 	if len(r.In) > 0 {
-		each = append(each, Condition{Attribute: key, In: r.In})
+		each = append(each, condition.Condition{Attribute: key, In: r.In})
 	}
 	if r.List != "" {
-		each = append(each, Condition{Attribute: key, List: r.List})
+		each = append(each, condition.Condition{Attribute: key, List: r.List})
 	}
 	return each
 }
@@ -85,7 +85,7 @@ func (c *compiledChannel) compileRings(compiler *condition.Compiler) error {
 		made := compiledRing{rangeStart: from, rangeWidth: to - from, listsTenants: r.listsTenants(), reason: Reason(ringReasonPrefix + r.Name)}
 		if made.listsTenants {
 			var err error
-			if made.memberMatcher, err = compiler.Compile([]Condition{{Any: r.memberConditions(c.Key)}}); err != nil {
+			if made.memberMatcher, err = compiler.Compile([]condition.Condition{{Any: r.memberConditions(c.Key)}}); err != nil {
 				return &FieldError{Field: fmt.Sprintf("rings[%d]", i), Err: err}
 			}
 		}
@@ -172,7 +172,7 @@ func (c *Channel) validateRings(v *validator) {
 			tenants[tenant] = r.Name
 		}
 		if r.List != "" {
-			q := Condition{Attribute: c.Key, List: r.List}
+			q := condition.Condition{Attribute: c.Key, List: r.List}
 			q.Validate(func(_ string, err error) { v.check(false, field+".list", "%v", err) })
 			in := tenants["\n"+r.List]
 			v.check(in == "", field+".list", "list %s is already used by tenant ring %s", r.List, in)

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/kubedns"
-	"github.com/bluegreen-go/bluegreen/internal/listdemand"
-	"github.com/bluegreen-go/bluegreen/sdk/condition"
+	"github.com/bluegreen-go/bluegreen/internal/registry/kubedns"
+	"github.com/bluegreen-go/bluegreen/internal/rules/condition"
+	"github.com/bluegreen-go/bluegreen/internal/rules/listdemand"
 )
 
 // Origin is the origin of a snapshot of rules.

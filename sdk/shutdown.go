@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/stopphase"
+	"github.com/bluegreen-go/bluegreen/internal/process/stopphase"
 )
 
 // Phase is the phase of [Client.Shutdown] in which a hook runs.

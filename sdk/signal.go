@@ -9,9 +9,9 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/fatal"
-	"github.com/bluegreen-go/bluegreen/internal/pause"
-	"github.com/bluegreen-go/bluegreen/internal/readiness"
+	"github.com/bluegreen-go/bluegreen/internal/process/fatal"
+	"github.com/bluegreen-go/bluegreen/internal/process/readiness"
+	"github.com/bluegreen-go/bluegreen/internal/wait/pause"
 )
 
 // Run blocks until SIGTERM, SIGINT or the end of ctx, and then calls Shutdown with the time

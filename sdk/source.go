@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"sync"
 	"time"
+
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 )
 
 // Source provides the rule documents. Its methods may be called concurrently.
@@ -45,7 +47,7 @@ func NewMemorySource(channels ...*Channel) (*MemorySource, error) {
 	if err != nil {
 		return nil, err
 	}
-	s.docs[IndexDataID] = doc
+	s.docs[catalog.Index] = doc
 	return s, nil
 }
 

@@ -8,6 +8,9 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
+	"github.com/bluegreen-go/bluegreen/internal/rules/follow"
 )
 
 func TestMemorySource(t *testing.T) {
@@ -15,7 +18,7 @@ func TestMemorySource(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	text, err := s.Load(t.Context(), IndexDataID)
+	text, err := s.Load(t.Context(), catalog.Index)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -50,7 +53,7 @@ func TestFileSource(t *testing.T) {
 		}
 	}
 	write(ChannelDataID("shop"), document(t, channel()))
-	write(IndexDataID, document(t, indexOf(1, map[string]int64{"shop": 1})))
+	write(catalog.Index, document(t, indexOf(1, map[string]int64{"shop": 1})))
 	synctest.Test(t, func(t *testing.T) {
 		s, err := NewFileSource(dir)
 		if err != nil {
@@ -74,7 +77,7 @@ func TestFileSource(t *testing.T) {
 			t.Fatal(err)
 		}
 		time.Sleep(time.Second)
-		w.wantProblem(ErrGone.Error())
+		w.wantProblem(follow.ErrGone.Error())
 	})
 }
 

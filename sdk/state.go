@@ -8,15 +8,13 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/bluegreen-go/bluegreen/internal/follow"
-	"github.com/bluegreen-go/bluegreen/internal/listdemand"
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
+	"github.com/bluegreen-go/bluegreen/internal/rules/follow"
+	"github.com/bluegreen-go/bluegreen/internal/rules/listdemand"
 )
 
 // Errors of documents that are well-formed but must not be followed.
 var (
-	ErrGoesBack          = follow.ErrOlderRevision // the revision is lower than that of the followed document
-	ErrSameRev           = follow.ErrSameRevision  // the content has changed, but the revision has not
-	ErrGone              = follow.ErrGone          // the document does not exist
 	ErrWrongName         = errors.New("the document belongs to a different channel")
 	errChannelNotInIndex = errors.New("the channel is active, but not in the index")
 )
@@ -63,7 +61,7 @@ func (s *ruleState) setIndex(text string) {
 	s.isIndexRead = true
 	h := &s.index
 	if text == "" && h.text == "" && h.textBeforeStart != "" {
-		s.setProblem(&h.problem, ErrGone)
+		s.setProblem(&h.problem, follow.ErrGone)
 		return
 	}
 	if text == h.text && h.problem == nil {
@@ -178,10 +176,10 @@ func (s *ruleState) isKnownChannel(name string) bool {
 
 // followsDocument reports whether the document is the index or belongs to a known channel or list.
 func (s *ruleState) followsDocument(dataID string) bool {
-	if name, ok := strings.CutPrefix(dataID, ListPrefix); ok {
+	if name, ok := strings.CutPrefix(dataID, catalog.List); ok {
 		return s.lists[name] != nil
 	}
-	return dataID == IndexDataID || s.isKnownChannel(strings.TrimPrefix(dataID, ChannelPrefix))
+	return dataID == catalog.Index || s.isKnownChannel(strings.TrimPrefix(dataID, catalog.Channel))
 }
 
 // outdatedChannels returns the channels to load. These are the channels that were not loaded since the

@@ -4,7 +4,7 @@ import (
 	"runtime/debug"
 	"sync"
 
-	"github.com/bluegreen-go/bluegreen/internal/wake"
+	"github.com/bluegreen-go/bluegreen/internal/wait/wake"
 )
 
 // subscription delivers snapshots to one subscriber. The subscriber gets only the newest one.

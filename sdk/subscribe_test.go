@@ -9,6 +9,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 )
 
 // revisionRecorder records the revisions of shop that a subscriber receives.
@@ -185,7 +187,7 @@ func TestShutdown(t *testing.T) {
 		if again := c.Shutdown(t.Context()); !errors.Is(again, boom) || !errors.Is(again, bang) {
 			t.Errorf("second Shutdown = %v, want what the first returned", again)
 		}
-		if n := w.source.watcherCount(IndexDataID) + w.source.watcherCount(ChannelDataID("shop")); n != 0 {
+		if n := w.source.watcherCount(catalog.Index) + w.source.watcherCount(ChannelDataID("shop")); n != 0 {
 			t.Errorf("%d watches are left, want 0", n)
 		}
 		w.put(channel(withRevision(2)))

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/bluegreen-go/bluegreen/internal/wiretext"
+	"github.com/bluegreen-go/bluegreen/internal/report/wiretext"
 )
 
 // IsWaived reports whether [Channel.Waived] lists the service for the colour.

@@ -6,14 +6,14 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/bluegreen-go/bluegreen/sdk/condition"
+	"github.com/bluegreen-go/bluegreen/internal/rules/condition"
 )
 
 // TestUnknownTimeZoneIsReported: a condition with an unknown time zone matches nothing in this
 // process, but may match in others. The process must report this.
 func TestUnknownTimeZoneIsReported(t *testing.T) {
-	at := func(zone string) []Condition {
-		return []Condition{{Not: &Condition{Time: &condition.Window{From: "09:00", To: "17:00", Zone: zone}}}}
+	at := func(zone string) []condition.Condition {
+		return []condition.Condition{{Not: &condition.Condition{Time: &condition.Window{From: "09:00", To: "17:00", Zone: zone}}}}
 	}
 	rules := func(zone string) *Rules {
 		ix := Index{Lanes: map[string]Lane{"f-1": {Services: []string{"order"}, When: at(zone)}}}

@@ -6,8 +6,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/census"
-	"github.com/bluegreen-go/bluegreen/internal/healthcheck"
+	"github.com/bluegreen-go/bluegreen/internal/report/census"
+	"github.com/bluegreen-go/bluegreen/internal/request/healthcheck"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 

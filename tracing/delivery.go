@@ -11,7 +11,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/outcome"
+	"github.com/bluegreen-go/bluegreen/internal/report/outcome"
 )
 
 // fate says what has become of an HTTP response. The first one after delivered stays.

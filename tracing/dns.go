@@ -10,8 +10,8 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/bluegreen-go/bluegreen/internal/attemptbody"
-	"github.com/bluegreen-go/bluegreen/internal/outcome"
+	"github.com/bluegreen-go/bluegreen/internal/report/outcome"
+	"github.com/bluegreen-go/bluegreen/internal/request/attemptbody"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 

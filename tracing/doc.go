@@ -2,8 +2,6 @@
 // Services use a few of its names, such as [Detach] and the options of the HTTP middleware.
 // Despite its name, this is context propagation, and no replacement for distributed tracing.
 //
-// This package is stable: it stays compatible, and still gets new features.
-//
 // A request is decided once, at its root, for every channel with a running release. The context
 // of the request holds the decisions as a [Trail]. Between processes, they travel as one short
 // text:

@@ -9,7 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/bluegreen-go/bluegreen/internal/hop"
+	"github.com/bluegreen-go/bluegreen/internal/request/hop"
+	"github.com/bluegreen-go/bluegreen/internal/rules/condition"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
@@ -18,7 +19,7 @@ import (
 func withRulesByHeader() *sdk.Channel {
 	ch := activeChannel("shop", 50, "web")
 	for _, color := range sdk.Colors {
-		ch.Entry = append(ch.Entry, sdk.EntryRule{Name: color.String(), Color: color, When: []sdk.Condition{{Attribute: "want", In: []string{color.String()}}}})
+		ch.Entry = append(ch.Entry, sdk.EntryRule{Name: color.String(), Color: color, When: []condition.Condition{{Attribute: "want", In: []string{color.String()}}}})
 	}
 	ch.Requires = ch.Needs()
 	return ch

@@ -5,7 +5,7 @@ import (
 	"net/http"
 	"reflect"
 
-	"github.com/bluegreen-go/bluegreen/internal/stopphase"
+	"github.com/bluegreen-go/bluegreen/internal/process/stopphase"
 )
 
 // The handler of h2c.NewHandler serves a whole HTTP/2 connection as one request, and passes the real

@@ -11,7 +11,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/background"
+	"github.com/bluegreen-go/bluegreen/internal/process/background"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 

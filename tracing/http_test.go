@@ -11,8 +11,8 @@ import (
 
 	"go.opentelemetry.io/otel/baggage"
 
+	"github.com/bluegreen-go/bluegreen/internal/rules/condition"
 	"github.com/bluegreen-go/bluegreen/sdk"
-	"github.com/bluegreen-go/bluegreen/sdk/condition"
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
@@ -148,7 +148,7 @@ func TestMiddlewareTrustsByRequest(t *testing.T) {
 func TestMiddlewareUsesAttributes(t *testing.T) {
 	order := activeChannel("order", 99, "order")
 	order.Requires = []string{"entry-rules"}
-	order.Entry = []sdk.EntryRule{{Name: "testers", Color: sdk.Green, When: []sdk.Condition{{Attribute: "user-id", In: []string{"7"}}}}}
+	order.Entry = []sdk.EntryRule{{Name: "testers", Color: sdk.Green, When: []condition.Condition{{Attribute: "user-id", In: []string{"7"}}}}}
 	tracer := newTracer(t, "gateway", sdk.Neutral, order)
 	seen := serve(t, tracer, request("User-Id", "7"))
 	if d := tracing.FromContext(seen.Context()).Decisions()[0]; d.Color != sdk.Green || d.Reason != "entry:testers" {
@@ -303,7 +303,7 @@ func TestRequestAttributes(t *testing.T) {
 func TestClaimsOfAVerifiedToken(t *testing.T) {
 	order := activeChannel("order", 0, "order")
 	order.Share = sdk.PerColor[int]{Blue: 1, Green: 1 << 20}
-	order.Entry = []sdk.EntryRule{{Name: "own", Color: sdk.Blue, When: []sdk.Condition{
+	order.Entry = []sdk.EntryRule{{Name: "own", Color: sdk.Blue, When: []condition.Condition{
 		{Attribute: "claim:tenant", Number: &condition.Between{From: "9007199254740993", Below: "9007199254740995"}}, {Attribute: "user-id", In: []string{"7"}},
 	}}}
 	order.Requires = order.Needs()
@@ -332,7 +332,7 @@ func TestClaimsOfAVerifiedToken(t *testing.T) {
 
 func TestContextWithAttributes(t *testing.T) {
 	order := activeChannel("order", 99, "order")
-	order.Entry = []sdk.EntryRule{{Name: "own", Color: sdk.Green, When: []sdk.Condition{{Attribute: "tenant", In: []string{"own"}}}}}
+	order.Entry = []sdk.EntryRule{{Name: "own", Color: sdk.Green, When: []condition.Condition{{Attribute: "tenant", In: []string{"own"}}}}}
 	order.Requires = order.Needs()
 	tracer := newTracer(t, "gateway", sdk.Neutral, order)
 	ctx := tracing.ContextWithAttributes(t.Context(), func(name string) (string, bool) { return "own", name == "tenant" })

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
@@ -18,7 +19,7 @@ func newLaneTracer(t *testing.T, id sdk.Identity) *tracing.Tracer {
 	if err != nil {
 		t.Fatal(err)
 	}
-	source.Put(sdk.IndexDataID, `{apiVersion: bluegreen/v1, revision: 9, channels: {shop: 17}, owners: {}, settings: {laneHeader: x-lane},
+	source.Put(catalog.Index, `{apiVersion: bluegreen/v1, revision: 9, channels: {shop: 17}, owners: {}, settings: {laneHeader: x-lane},
 		lanes: {f-1: {services: [order]}, f-2: {services: [order], when: [{attribute: "query:branch", in: [two]}]}}}`)
 	return newTracerOf(t, id, source)
 }

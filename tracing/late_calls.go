@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/background"
+	"github.com/bluegreen-go/bluegreen/internal/process/background"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/bluegreen-go/bluegreen/internal/rules/condition"
 	"github.com/bluegreen-go/bluegreen/internal/test/metertest"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/tracing"
@@ -15,7 +16,7 @@ import (
 func TestMetrics(t *testing.T) {
 	gray := activeChannel("gray", 50, "stock")
 	gray.Requires = []string{"entry-rules"}
-	gray.Entry = []sdk.EntryRule{{Name: "staff", Color: sdk.Blue, When: []sdk.Condition{{Attribute: "user", In: []string{"ann"}}}}}
+	gray.Entry = []sdk.EntryRule{{Name: "staff", Color: sdk.Blue, When: []condition.Condition{{Attribute: "user", In: []string{"ann"}}}}}
 	tracer := newTracer(t, "order", sdk.Blue, activeChannel("order", 50, "order"), gray)
 	m := &metertest.Meter{}
 	if _, err := tracing.RegisterMetrics(m, tracer.Client(), tracer.Counters()); err != nil {

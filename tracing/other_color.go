@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/iolock"
+	"github.com/bluegreen-go/bluegreen/internal/wait/iolock"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 

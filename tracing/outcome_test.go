@@ -10,6 +10,7 @@ import (
 	"go.opentelemetry.io/otel/metric/noop"
 	"go.opentelemetry.io/otel/trace"
 
+	"github.com/bluegreen-go/bluegreen/internal/rules/condition"
 	"github.com/bluegreen-go/bluegreen/internal/test/sdktest"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/tracing"
@@ -22,9 +23,9 @@ func newOutcomeCountingTracer(t *testing.T, service string, color sdk.Color) *tr
 	shop := activeChannel("shop", 0, "order")
 	shop.Share = sdk.PerColor[int]{Blue: 1, Green: 999_999}
 	shop.Requires = []string{"entry-rules"}
-	shop.Entry = []sdk.EntryRule{{Name: "testers", Color: sdk.Blue, When: []sdk.Condition{{Attribute: "user", In: []string{"ann"}}}}}
+	shop.Entry = []sdk.EntryRule{{Name: "testers", Color: sdk.Blue, When: []condition.Condition{{Attribute: "user", In: []string{"ann"}}}}}
 	shop.Key = "user"
-	shop.Entry = append(shop.Entry, sdk.EntryRule{Name: "friends", Color: sdk.Blue, When: []sdk.Condition{{Attribute: "user", In: []string{"bob"}}}})
+	shop.Entry = append(shop.Entry, sdk.EntryRule{Name: "friends", Color: sdk.Blue, When: []condition.Condition{{Attribute: "user", In: []string{"bob"}}}})
 	tracer := newTracer(t, service, color, shop)
 	sdktest.Outcomes(t, tracer.Client(), "shop")
 	return tracer

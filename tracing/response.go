@@ -6,7 +6,7 @@ import (
 	"net"
 	"net/http"
 
-	"github.com/bluegreen-go/bluegreen/internal/census"
+	"github.com/bluegreen-go/bluegreen/internal/report/census"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 

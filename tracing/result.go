@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"net/http"
 
-	"github.com/bluegreen-go/bluegreen/internal/census"
-	"github.com/bluegreen-go/bluegreen/internal/outcome"
+	"github.com/bluegreen-go/bluegreen/internal/report/census"
+	"github.com/bluegreen-go/bluegreen/internal/report/outcome"
 )
 
 // SetRoute names the route of an HTTP request for the gate health, in place of [http.Request.Pattern]. Names

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/cutwork"
+	"github.com/bluegreen-go/bluegreen/internal/report/cutwork"
 )
 
 // isCut reports whether an item was cancelled while its loop stops, although the rules let it finish. ctx and err

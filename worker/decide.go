@@ -3,8 +3,8 @@ package worker
 import (
 	"slices"
 
-	"github.com/bluegreen-go/bluegreen/internal/inventory"
-	"github.com/bluegreen-go/bluegreen/internal/portion"
+	"github.com/bluegreen-go/bluegreen/internal/report/inventory"
+	"github.com/bluegreen-go/bluegreen/internal/rules/portion"
 	"github.com/bluegreen-go/bluegreen/job"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )

@@ -6,10 +6,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/inventory"
-	"github.com/bluegreen-go/bluegreen/internal/pause"
-	"github.com/bluegreen-go/bluegreen/internal/standin"
-	"github.com/bluegreen-go/bluegreen/internal/wake"
+	"github.com/bluegreen-go/bluegreen/internal/report/inventory"
+	"github.com/bluegreen-go/bluegreen/internal/rules/standin"
+	"github.com/bluegreen-go/bluegreen/internal/wait/pause"
+	"github.com/bluegreen-go/bluegreen/internal/wait/wake"
 	"github.com/bluegreen-go/bluegreen/job"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )

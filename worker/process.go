@@ -7,9 +7,9 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/bluegreen-go/bluegreen/internal/cutwork"
-	"github.com/bluegreen-go/bluegreen/internal/inventory"
-	"github.com/bluegreen-go/bluegreen/internal/stopphase"
+	"github.com/bluegreen-go/bluegreen/internal/process/stopphase"
+	"github.com/bluegreen-go/bluegreen/internal/report/cutwork"
+	"github.com/bluegreen-go/bluegreen/internal/report/inventory"
 	jobnacos "github.com/bluegreen-go/bluegreen/job/nacos"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"

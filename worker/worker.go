@@ -1,7 +1,5 @@
 // Package worker is for services: it lets the queues, pollers and tickers of any library take part in releases.
 //
-// This package is stable: it stays compatible, and still gets new features.
-//
 // Use [Add] if the processes compete for the work, as in a Kafka group or an outbox. Use [Refresh] if every process
 // must do it. For work that exactly one process must do, use package job/cron.
 //
@@ -15,7 +13,7 @@ import (
 	"regexp"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/pause"
+	"github.com/bluegreen-go/bluegreen/internal/wait/pause"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 	"github.com/bluegreen-go/bluegreen/tracing"
 )

@@ -32,7 +32,7 @@ jobs:
       - run: go run ./examples/shop
       - run: make test
         if: ${{ !cancelled() }}
-      - run: make processes IN='./internal/shell ./internal/test/journey'
+      - run: make processes IN='./internal/system/shell ./internal/test/journey'
         if: ${{ !cancelled() }}
   promises:
     runs-on: ubuntu-24.04

@@ -70,8 +70,8 @@ jobs:
           # The real command and SDK. At most 2 % of the releases may need a person.
           - command: make stories RUN=TestFiguresOfTheManual/^good_code ARGS='-test.v -runs 300'
           # The verdict and the response, under many conditions. At most 5 % may ask.
-          - command: go test ./control/gate -v -timeout 290m -run TestAbortRatesOfSimulatedReleases/rows/^is_as_good -runs 300
-          - command: go test ./control/gate -v -timeout 290m -run 'TestVerdictsUnderProductionConditions|TestColdCacheIsNotSlowCode' -runs 300
+          - command: go test ./internal/control/verdict -v -timeout 290m -run TestAbortRatesOfSimulatedReleases/rows/^is_as_good -runs 300
+          - command: go test ./internal/control/verdict -v -timeout 290m -run 'TestVerdictsUnderProductionConditions|TestColdCacheIsNotSlowCode' -runs 300
     steps:
       - uses: actions/checkout@v5.0.0
         with: {persist-credentials: false}

@@ -17,6 +17,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/bluegreen-go/bluegreen/benchmarks"
+	"github.com/bluegreen-go/bluegreen/internal/rules/condition"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -42,7 +43,7 @@ func newSDKEvaluator() evaluateFunc {
 		Share: sdk.PerColor[int]{Blue: 1, Green: 1 << 20}, Stage: sdk.Both(sdk.Full), WhenEmpty: sdk.UseOther,
 	}
 	for i := range ruleCount {
-		ch.Entry = append(ch.Entry, sdk.EntryRule{Name: fmt.Sprintf("rule-%d", i), Color: sdk.Blue, When: []sdk.Condition{
+		ch.Entry = append(ch.Entry, sdk.EntryRule{Name: fmt.Sprintf("rule-%d", i), Color: sdk.Blue, When: []condition.Condition{
 			{Attribute: "country", In: []string{"cn", "de"}}, {Attribute: "user", In: []string{userOfRule(i)}},
 		}})
 	}

@@ -23,6 +23,7 @@ import (
 	"google.golang.org/protobuf/types/known/anypb"
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
+	"github.com/bluegreen-go/bluegreen/internal/rules/condition"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -50,7 +51,7 @@ type routeFunc func(requests int) (hits int)
 func newSDKRouter() routeFunc {
 	ix := sdk.Index{Lanes: map[string]sdk.Lane{}}
 	for i := range laneCount {
-		ix.Lanes[fmt.Sprintf("lane-%02d", i)] = sdk.Lane{Services: []string{"order"}, When: []sdk.Condition{
+		ix.Lanes[fmt.Sprintf("lane-%02d", i)] = sdk.Lane{Services: []string{"order"}, When: []condition.Condition{
 			{Attribute: "country", In: []string{"cn", "de"}}, {Attribute: "user", In: []string{userOfLane(i)}},
 		}}
 	}

@@ -17,7 +17,7 @@ import (
 	"github.com/go-kratos/kratos/v2/selector/wrr"
 
 	"github.com/bluegreen-go/bluegreen/benchmarks"
-	"github.com/bluegreen-go/bluegreen/internal/balance"
+	"github.com/bluegreen-go/bluegreen/internal/registry/balance"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/benchmarks"
-	"github.com/bluegreen-go/bluegreen/internal/balance"
-	"github.com/bluegreen-go/bluegreen/registry/route/view"
+	"github.com/bluegreen-go/bluegreen/internal/registry/balance"
+	"github.com/bluegreen-go/bluegreen/internal/registry/route/view"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 

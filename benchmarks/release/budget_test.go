@@ -11,8 +11,8 @@ import (
 
 	"github.com/nacos-group/nacos-sdk-go/v2/vo"
 
-	"github.com/bluegreen-go/bluegreen/control/store"
-	"github.com/bluegreen-go/bluegreen/internal/jitter"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/registry/jitter"
 	"github.com/bluegreen-go/bluegreen/internal/test/namingmodel"
 	"github.com/bluegreen-go/bluegreen/internal/test/regload"
 	"github.com/bluegreen-go/bluegreen/internal/test/soak"

@@ -17,8 +17,8 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/v2/common/constant"
 	"github.com/nacos-group/nacos-sdk-go/v2/vo"
 
-	"github.com/bluegreen-go/bluegreen/control/run"
-	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
 	"github.com/bluegreen-go/bluegreen/registry"
 	"github.com/bluegreen-go/bluegreen/registry/pick"
@@ -239,8 +239,8 @@ func (p *process) callNextService(ctx context.Context, seen *[]sdk.Color) error 
 	return to.callNextService(ctx, seen)
 }
 
-// Deploy implements [run.Deployer]. It replaces the processes of a colour.
-func (f *cluster) Deploy(ctx context.Context, d run.Deployment) error {
+// Deploy implements [steps.Deployer]. It replaces the processes of a colour.
+func (f *cluster) Deploy(ctx context.Context, d record.Deployment) error {
 	f.mu.Lock()
 	var old, rest []*process
 	for _, p := range f.processes {

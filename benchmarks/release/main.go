@@ -18,9 +18,10 @@ import (
 	"sync"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/control/plan"
-	"github.com/bluegreen-go/bluegreen/control/run"
-	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/control/plan"
+	"github.com/bluegreen-go/bluegreen/internal/control/release"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -155,8 +156,8 @@ func (t *stepTimer) finishStep(name string, counts bool) {
 
 func (t *stepTimer) measureRelease(ctx context.Context, s *store.Store, f *cluster) error {
 	t.lastStepEnd = time.Now()
-	r := run.NewRunner(s, run.WithDeployer(f), run.WithConfigFiles("", map[string]string{configDataID: newVersion}), run.WithObserver(func(c run.Change) {
-		if c.Input == run.Done {
+	r := release.NewRunner(s, release.WithDeployer(f), release.WithConfigFiles("", map[string]string{configDataID: newVersion}), release.WithObserver(func(c record.Change) {
+		if c.Input == record.Done {
 			t.finishStep(c.Step, !f.isDeployment(c.Step))
 			f.isSticky.Store(c.Step != lastShareStep && c.Step != string(plan.Finish))
 		}
@@ -168,7 +169,7 @@ func (t *stepTimer) measureRelease(ctx context.Context, s *store.Store, f *clust
 	if err != nil {
 		return err
 	}
-	if rec.State.Status != run.Completed {
+	if rec.State.Status != record.Completed {
 		return fmt.Errorf("the release did not complete: status %s: %s", rec.State.Status, rec.State.Why)
 	}
 	fmt.Fprintf(t.out, "%-28s %7.1f s\n", "without deployments", t.totalDuration.Seconds())
@@ -180,14 +181,14 @@ func (t *stepTimer) measureRollback(ctx context.Context, s *store.Store, f *clus
 	fmt.Fprintln(t.out, "\nrollback")
 	began := time.Now()
 	t.lastStepEnd = began
-	rec, err := run.NewRunner(s).Submit(ctx, channelName, run.Rollback, "")
+	rec, err := release.NewRunner(s).Submit(ctx, channelName, record.Rollback, "")
 	if err != nil {
 		return err
 	}
 	var deployment time.Duration // the first one; the second one follows the last request
 	first, previous := rec.Revision, began
-	rec, err = run.NewRunner(s, run.WithDeployer(f), run.WithFailFast(true), run.WithObserver(func(c run.Change) {
-		if c.Input != run.Done || c.Revision < first {
+	rec, err = release.NewRunner(s, release.WithDeployer(f), release.WithFailFast(true), release.WithObserver(func(c record.Change) {
+		if c.Input != record.Done || c.Revision < first {
 			return
 		}
 		if f.isDeployment(c.Step) && deployment == 0 {

@@ -12,7 +12,7 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/v2/common/constant"
 
 	"github.com/bluegreen-go/bluegreen/devstack"
-	"github.com/bluegreen-go/bluegreen/internal/catalog"
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/internal/test/rulestest"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
@@ -75,13 +75,13 @@ func (s *server) connect(ctx context.Context) error {
 		return err
 	}
 	s.rules = mirror
-	for _, dataID := range []string{sdk.IndexDataID, sdk.ChannelDataID(channelName), catalog.Pins + channelName} {
+	for _, dataID := range []string{catalog.Index, sdk.ChannelDataID(channelName), catalog.Pins + channelName} {
 		mirror.Put(dataID, "")
 		if _, err := n.Watch(dataID, func(text string) { mirror.Put(dataID, text) }); err != nil {
 			return err
 		}
 	}
-	_, err = n.Load(ctx, sdk.IndexDataID) // fails if the server is unreachable
+	_, err = n.Load(ctx, catalog.Index) // fails if the server is unreachable
 	return err
 }
 

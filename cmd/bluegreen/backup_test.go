@@ -13,8 +13,10 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/cli"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/exit"
-	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/devstack"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/input/fields"
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 	"github.com/bluegreen-go/bluegreen/job"
 	jobnacos "github.com/bluegreen-go/bluegreen/job/nacos"
@@ -40,12 +42,12 @@ func TestRecoveryAfterDataLoss(t *testing.T) {
 			d.mustRun("channel create checkout --services order,payment")
 			d.mustRun("settings --jitter-max 2s")
 			d.mustRun("backup " + file) // it is outdated after the next line
-			d.backend.Put(mq.DataID, migrationDocument)
+			d.backend.Put(catalog.Migrations, migrationDocument)
 			mq.Follow(d.Clients["boot0"])
 			d.mustRun("activate checkout")
 			d.mustRun("close checkout blue")
 			d.deleteAllDocuments()
-			d.expectExit("lint", exit.ProblemsFound, "a revision that Nacos has lost", "bluegreen restore", mq.DataID)
+			d.expectExit("lint", exit.ProblemsFound, "a revision that Nacos has lost", "bluegreen restore", catalog.Migrations)
 			d.expectExit("get checkout", exit.Failed, "bluegreen repair")
 			d.expectExit("channel create checkout --services order", exit.Failed, "still follow this channel")
 			d.expectExit("backup "+file, exit.Failed, "a revision that Nacos has lost")
@@ -54,7 +56,7 @@ func TestRecoveryAfterDataLoss(t *testing.T) {
 			if got := d.mustRun("get checkout"); !strings.Contains(got, "active") || !strings.Contains(got, " out ") {
 				t.Errorf("%s: got %s, want blue out", way, got)
 			}
-			if got, _ := d.backend.Load(t.Context(), mq.DataID); got != migrationDocument {
+			if got, _ := d.backend.Load(t.Context(), catalog.Migrations); got != migrationDocument {
 				t.Errorf("%s: the migration history is %q", way, got)
 			}
 			if got := d.mustRun("settings"); !strings.Contains(got, "2s") {
@@ -68,7 +70,7 @@ func TestRecoveryAfterDataLoss(t *testing.T) {
 
 func TestRestoreOfAListThatIsLargerThanAnyRules(t *testing.T) {
 	var ids strings.Builder
-	for i := 0; ids.Len() < 4*sdk.MaxDocument; i++ {
+	for i := 0; ids.Len() < 4*fields.MaxSize; i++ {
 		fmt.Fprintf(&ids, "%x\n", sha256.Sum256(fmt.Append(nil, i)))
 	}
 	list, file := writeTempFile(t, "ids", ids.String()), filepath.Join(t.TempDir(), "backup.json")
@@ -96,7 +98,7 @@ func TestRestoreOfActiveChannelNeedsProcessReports(t *testing.T) {
 		d.deleteAllDocuments()
 		d.expectExit("restore "+file, exit.Refused, "unchecked", "--force")
 		d.expectExit("get checkout", exit.Failed, "no such channel")
-		for _, id := range []string{sdk.IndexDataID, "bluegreen.history.checkout"} {
+		for _, id := range []string{catalog.Index, "bluegreen.history.checkout"} {
 			if got, _ := d.backend.Load(t.Context(), id); got != "" {
 				t.Errorf("the refused restore has written %s", id)
 			}
@@ -142,13 +144,13 @@ func testMoveToAnotherNacos(t *testing.T) {
 		}
 	}
 	must(from, "channel create checkout --services order")
-	put(sdk.Group, mq.DataID, migrationDocument)
+	put(sdk.Group, catalog.Migrations, migrationDocument)
 	put(sdk.Group, "application.yaml", "not: ours")
 	jobID := job.DataID("order", "settle")
 	put(jobnacos.Group, jobID, "apiVersion: bluegreen/v1\nrevision: 4\ndefinition: {items: 1}\nsince: 2020-01-01T00:00:00Z\nhold: {by: ann}\n")
 	must(from, "backup "+file)
 	got := must(to, "restore "+file)
-	for _, id := range []string{sdk.IndexDataID, sdk.ChannelDataID("checkout"), mq.DataID, jobID} {
+	for _, id := range []string{catalog.Index, sdk.ChannelDataID("checkout"), catalog.Migrations, jobID} {
 		if !strings.Contains(got, "from the backup     "+id+"\n") {
 			t.Errorf("%s was not restored:\n%s", id, got)
 		}

@@ -11,7 +11,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/cli"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/exit"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/printer"
-	"github.com/bluegreen-go/bluegreen/control/run"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -153,23 +153,23 @@ func (w watchResult) checkTerminalOutput(t *testing.T) {
 func (w watchResult) checkJSONOutput(t *testing.T) {
 	t.Helper()
 	dec := json.NewDecoder(strings.NewReader(w.output))
-	seen := map[run.Status]int{}
+	seen := map[record.Status]int{}
 	for dec.More() {
 		var b struct {
 			Converged int
 			Channel   json.RawMessage
-			Release   struct{ State run.State }
+			Release   struct{ State record.State }
 			HoldLeft  time.Duration
 		}
 		if err := dec.Decode(&b); err != nil || len(b.Channel) == 0 {
 			t.Fatalf("%v: %s", err, w.output)
 		}
 		seen[b.Release.State.Status]++
-		if b.Release.State.Status == run.Holding && (b.HoldLeft <= 0 || b.HoldLeft > time.Minute) {
+		if b.Release.State.Status == record.Holding && (b.HoldLeft <= 0 || b.HoldLeft > time.Minute) {
 			t.Errorf("%s left", b.HoldLeft)
 		}
 	}
-	if seen[run.Completed] != 1 || seen[run.Holding] == 0 {
+	if seen[record.Completed] != 1 || seen[record.Holding] == 0 {
 		t.Errorf("got %v", seen)
 	}
 }

@@ -17,8 +17,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/connect"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/exit"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/jobstatus"
-	"github.com/bluegreen-go/bluegreen/control/store"
-	"github.com/bluegreen-go/bluegreen/control/view"
+	"github.com/bluegreen-go/bluegreen/internal/control/status"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
 	"github.com/bluegreen-go/bluegreen/internal/test/sdktest"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -59,14 +59,14 @@ func (d *testCLI) connect(context.Context, connect.Target) (*connect.Connection,
 	return c, nil
 }
 
-func (d *testCLI) instances(_ context.Context, service string) ([]view.Instance, error) {
+func (d *testCLI) instances(_ context.Context, service string) ([]status.Instance, error) {
 	colors, ok := d.liveColors[service]
 	if !ok {
 		colors = sdk.Colors[:]
 	}
-	var list []view.Instance
+	var list []status.Instance
 	for i, c := range colors {
-		list = append(list, view.Instance{Address: fmt.Sprintf("10.0.0.%d:20000", i+1), Color: c, Weight: 100, Record: service, Announced: true})
+		list = append(list, status.Instance{Address: fmt.Sprintf("10.0.0.%d:20000", i+1), Color: c, Weight: 100, Record: service, Announced: true})
 	}
 	return list, nil
 }
@@ -240,14 +240,14 @@ func TestJSONOutput(t *testing.T) {
 		if !cert.Drained || cert.Color != sdk.Blue || len(cert.Roster) != 5 {
 			t.Errorf("got %+v", cert)
 		}
-		var status store.Status
-		parse("get checkout -o json", &status)
-		if status.Channel.Name != "checkout" || len(status.Processes) != 4 || status.Others != 1 || len(status.Certificates) != 1 {
-			t.Errorf("got %+v", status)
+		var st store.Status
+		parse("get checkout -o json", &st)
+		if st.Channel.Name != "checkout" || len(st.Processes) != 4 || st.Others != 1 || len(st.Certificates) != 1 {
+			t.Errorf("got %+v", st)
 		}
 		var found []store.Finding
 		parse("lint -o json", &found)
-		var why []view.Explanation
+		var why []status.Explanation
 		parse("explain --to order --seed 3 -o json", &why)
 		if len(why) != 1 || why[0].Decision.Color != sdk.Green || why[0].Service != "order" || len(why[0].Instances) != 2 {
 			t.Errorf("got %+v", why)

@@ -8,8 +8,8 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/exit"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/session"
-	"github.com/bluegreen-go/bluegreen/control/store"
-	"github.com/bluegreen-go/bluegreen/control/view"
+	"github.com/bluegreen-go/bluegreen/internal/control/status"
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -69,7 +69,7 @@ func TestDryRun(t *testing.T) {
 func (d *testCLI) readDocuments() map[string]string {
 	d.t.Helper()
 	docs := map[string]string{}
-	for _, id := range []string{sdk.IndexDataID, sdk.ChannelDataID("checkout"), store.HistoryPrefix + "checkout", "bluegreen.release.checkout"} {
+	for _, id := range []string{catalog.Index, sdk.ChannelDataID("checkout"), catalog.History + "checkout", "bluegreen.release.checkout"} {
 		text, err := d.backend.Load(d.t.Context(), id)
 		if err != nil {
 			d.t.Fatal(err)
@@ -119,7 +119,7 @@ func (d *testCLI) checkHistory() {
 	if out := d.mustRun("history checkout --revision 2 --diff"); strings.Count(out, "revision 2 ") != 1 || strings.Contains(out, "revision 3 ") {
 		d.t.Errorf("got\n%s", out)
 	}
-	var all []view.Audited
+	var all []status.Audited
 	if err := json.Unmarshal([]byte(d.mustRun("history checkout --diff -o json")), &all); err != nil || len(all) < 10 || all[1].Before != all[0].Document {
 		d.t.Errorf("got %d entries, %v", len(all), err)
 	}

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/exit"
-	"github.com/bluegreen-go/bluegreen/control/run"
-	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/control/release"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
 )
 
 // The commands of a deployment script fail after an abort, although the colour is still drained.
@@ -23,7 +23,7 @@ func TestFenceFailsAfterAbort(t *testing.T) {
 		t.Cleanup(runner.Wait)
 		runner.Go(func() { d.run("apply " + file) })
 		d.awaitStatus("r1 is waiting")
-		rec, err := run.NewRunner(store.New(d.backend)).Get(t.Context(), "checkout")
+		rec, err := release.NewRunner(store.New(d.backend)).Get(t.Context(), "checkout")
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -12,8 +12,10 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/cli"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/exit"
-	"github.com/bluegreen-go/bluegreen/control/run"
-	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/control/release"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -67,8 +69,8 @@ func (d *testCLI) expectExecution(line string, terminal io.Reader, want int, wor
 	}
 }
 
-func (d *testCLI) storedRelease() *run.Record {
-	rec, _ := run.NewRunner(store.New(d.backend)).Get(d.t.Context(), "checkout")
+func (d *testCLI) storedRelease() *record.Record {
+	rec, _ := release.NewRunner(store.New(d.backend)).Get(d.t.Context(), "checkout")
 	return rec
 }
 
@@ -85,7 +87,7 @@ func (d *testCLI) applyUntilAcceptance(accepts bool) {
 	ctx, interrupt := context.WithCancel(d.t.Context())
 	defer interrupt()
 	code, output := d.execute(ctx, "apply release.yaml", nil, func() {
-		if rec := d.storedRelease(); rec != nil && rec.State.Status == run.Waiting {
+		if rec := d.storedRelease(); rec != nil && rec.State.Status == record.Waiting {
 			if d.mustRun(answer + " checkout"); !accepts {
 				interrupt()
 			}
@@ -97,7 +99,7 @@ func (d *testCLI) applyUntilAcceptance(accepts bool) {
 }
 
 func (d *testCLI) editStoredRelease(old, replacement string) {
-	err := store.New(d.backend).Edit(d.t.Context(), run.Prefix+"checkout", func(text string) (string, error) {
+	err := store.New(d.backend).Edit(d.t.Context(), catalog.Release+"checkout", func(text string) (string, error) {
 		return strings.ReplaceAll(text, old, replacement), nil
 	})
 	if err != nil {
@@ -205,7 +207,7 @@ func TestRollbackExecutesAnEditedCommandOnlyIfItIsAccepted(t *testing.T) {
 				d.expectExit("rollback checkout --dry-run", exit.Refused, shown)
 				d.expectExecution("rollback checkout", nil, exit.Refused, shown, "nothing was changed", "--accept-commands")
 				d.expectExecution("rollback checkout", strings.NewReader("no\n"), exit.Refused, shown, "type yes or no")
-				if hasRunOtherScript() || d.storedRelease().State.Status != run.Completed {
+				if hasRunOtherScript() || d.storedRelease().State.Status != record.Completed {
 					t.Fatal("the rollback has begun without a yes")
 				}
 				if accept(d); !hasRunOtherScript() {
@@ -220,7 +222,7 @@ func TestRollbackExecutesAnEditedCommandOnlyIfItIsAccepted(t *testing.T) {
 type abortedAnswer struct{ cli *testCLI }
 
 func (a abortedAnswer) Read(p []byte) (int, error) {
-	if a.cli.storedRelease().State.Status != run.Aborted {
+	if a.cli.storedRelease().State.Status != record.Aborted {
 		return 0, io.EOF
 	}
 	return copy(p, "yes\n"), nil
@@ -256,7 +258,7 @@ func TestRunWaitsAtAnEditedDeployment(t *testing.T) {
 // An interrupted rollback has deployed the old code to one colour. A host without the deployment gives it the users.
 func TestRollbackWithoutItsDeploymentShiftsUsersToRestoredCode(t *testing.T) {
 	withScriptedRelease(t, true, func(t *testing.T, d *testCLI) {
-		runUntil := func(isReached func(*run.Record) bool) (output string) {
+		runUntil := func(isReached func(*record.Record) bool) (output string) {
 			ctx, interrupt := context.WithCancel(t.Context())
 			defer interrupt()
 			_, output = d.execute(ctx, "rollback checkout", nil, func() {
@@ -266,9 +268,9 @@ func TestRollbackWithoutItsDeploymentShiftsUsersToRestoredCode(t *testing.T) {
 			})
 			return output
 		}
-		runUntil(func(*run.Record) bool { return d.OfColor(sdk.Blue)[0].Version != d.OfColor(sdk.Green)[0].Version })
+		runUntil(func(*record.Record) bool { return d.OfColor(sdk.Blue)[0].Version != d.OfColor(sdk.Green)[0].Version })
 		onFreshHost(t, nil)
-		output := runUntil(func(rec *run.Record) bool { return time.Since(rec.Since) > 5*time.Minute })
+		output := runUntil(func(rec *record.Record) bool { return time.Since(rec.Since) > 5*time.Minute })
 		doc, err := store.New(d.backend).Document(t.Context(), "checkout")
 		if checkContainsAll(t, output, "deploy.command: ./deploy.sh", "was not given the command of deploy.command"); err != nil {
 			t.Fatal(err)

@@ -15,7 +15,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/cli"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/exit"
-	"github.com/bluegreen-go/bluegreen/control/web"
+	"github.com/bluegreen-go/bluegreen/internal/control/panel/auth"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -108,7 +108,7 @@ func TestListPut(t *testing.T) {
 
 // TestLintDetectsFileKinds checks that lint detects each kind of file by its content.
 func TestLintDetectsFileKinds(t *testing.T) {
-	token, _, err := web.NewToken("ann", web.Viewer)
+	token, _, err := auth.NewToken("ann", auth.Viewer)
 	if err != nil {
 		t.Fatal(err)
 	}

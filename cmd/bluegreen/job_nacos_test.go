@@ -9,8 +9,8 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/exit"
-	"github.com/bluegreen-go/bluegreen/control/view"
 	"github.com/bluegreen-go/bluegreen/devstack"
+	"github.com/bluegreen-go/bluegreen/internal/control/status"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/internal/test/tempdir"
 	"github.com/bluegreen-go/bluegreen/internal/test/tier"
@@ -80,10 +80,10 @@ func testJobsOverNacos(t *testing.T) {
 	wantText("job run order settle --wait --reason again", exit.OK, "4 shards have run\n")
 	out := wantText("job status order settle -o yaml", exit.OK)
 	var s struct {
-		Manual view.JobNote
-		Items  []view.JobItem
+		Manual status.JobNote
+		Items  []status.JobItem
 	}
-	if err := yaml.Unmarshal([]byte(out), &s); err != nil || s.Manual.Reason != "again" || len(s.Items) != 4 || s.Items[0].State != view.ItemIdle || s.Items[0].Token == 0 {
+	if err := yaml.Unmarshal([]byte(out), &s); err != nil || s.Manual.Reason != "again" || len(s.Items) != 4 || s.Items[0].State != status.ItemIdle || s.Items[0].Token == 0 {
 		t.Errorf("got %+v, %v", s, err)
 	}
 	wantText("job status order trial", exit.OK, "only processes in lanes have the job: run it with bluegreen job run order trial --lane f-1")

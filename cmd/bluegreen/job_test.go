@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/exit"
-	"github.com/bluegreen-go/bluegreen/control/view"
-	"github.com/bluegreen-go/bluegreen/internal/pause"
+	"github.com/bluegreen-go/bluegreen/internal/control/status"
+	"github.com/bluegreen-go/bluegreen/internal/wait/pause"
 	"github.com/bluegreen-go/bluegreen/job"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/tracing"
@@ -62,9 +62,9 @@ func (w *jobCluster) startJob(boot, name string, schedule job.Schedule, items in
 	synctest.Wait() // the order of the processes determines which shards they get
 }
 
-func (w *jobCluster) status(service, name string) *view.Job {
+func (w *jobCluster) status(service, name string) *status.Job {
 	w.t.Helper()
-	s := &view.Job{}
+	s := &status.Job{}
 	if err := json.Unmarshal([]byte(w.mustRun("job status "+service+" "+name+" -o json")), s); err != nil {
 		w.t.Fatal(err)
 	}
@@ -199,7 +199,7 @@ func TestJobRunPauseAndResume(t *testing.T) {
 		}
 		does("order settle  3 shards will run now\n", "run")
 		<-time.After(time.Second)
-		if s := w.status("order", "settle"); s.Items[2].State != view.ItemRunning || s.Manual == nil || s.Manual.By != "ann@desk" {
+		if s := w.status("order", "settle"); s.Items[2].State != status.ItemRunning || s.Manual == nil || s.Manual.By != "ann@desk" {
 			t.Errorf("asked for a run, the job is %+v", s)
 		}
 		began := time.Now()
@@ -301,7 +301,7 @@ func TestJobJSON(t *testing.T) {
 		w.startJob("boot0", "settle", job.Every(time.Minute), 2, 0)
 		<-time.After(2 * time.Minute)
 		out := w.mustRun("job list -o json")
-		var all []view.Job
+		var all []status.Job
 		if err := json.Unmarshal([]byte(out), &all); err != nil || len(all) != 1 || len(all[0].Items) != 2 || all[0].Colors[0].Stage != sdk.Full {
 			t.Errorf("got %+v, %v", all, err)
 		}
@@ -309,7 +309,7 @@ func TestJobJSON(t *testing.T) {
 		var doc struct {
 			Job      string
 			Revision int64
-			Hold     view.JobNote
+			Hold     status.JobNote
 		}
 		if jsonErr := json.Unmarshal([]byte(out), &doc); jsonErr != nil || err != nil || doc.Job != "settle" || doc.Hold.Reason != "x" || doc.Revision < 2 {
 			t.Errorf("got %s, %v, %v", out, jsonErr, err)

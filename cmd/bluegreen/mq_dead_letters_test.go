@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/bluegreen-go/bluegreen/internal/inventory"
+	"github.com/bluegreen-go/bluegreen/internal/report/inventory"
 )
 
 func TestLintAndPlanNameReadersOfDeadLetters(t *testing.T) {

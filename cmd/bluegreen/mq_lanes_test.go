@@ -11,6 +11,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/exit"
 	"github.com/bluegreen-go/bluegreen/devstack"
 	devmq "github.com/bluegreen-go/bluegreen/devstack/rocketmq"
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 	"github.com/bluegreen-go/bluegreen/mq"
@@ -60,7 +61,7 @@ func testLaneCommandsRouteMessages(t *testing.T) {
 	})
 	c.expect("lane set f-1 stock", exit.OK, "published revision 3 of the migration history, epoch 1")
 	c.runUntil("mq lanes", "the lane's process has its messages", matchesExitAndWords(exit.OK, "stock__lane_f-1  orders  lane f-1, backlog 0"))
-	doc, _ := srv.Config(sdk.Group, mq.DataID)
+	doc, _ := srv.Config(sdk.Group, catalog.Migrations)
 	history, err := mq.ParseHistory(doc)
 	if err != nil {
 		t.Fatal(err)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/exit"
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -76,13 +77,13 @@ func TestLintMessages(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		d.backend.Put(mq.DataID, doc)
+		d.backend.Put(catalog.Migrations, doc)
 		d.expectExit("lint", exit.ProblemsFound, "payment: the service's messages are routed by the colours of channel nightly, but the service is not in that channel (bluegreen mq rekey checkout --service payment)",
 			"mail: subscription mail@orders is still migrated, but no process consumes it", "bluegreen mq retire checkout --consumer-group mail --discard-backlog")
 		if _, out, _ := d.run("lint"); strings.Contains(out, "order: its messages") {
 			t.Errorf("order belongs to nightly:\n%s", out)
 		}
-		d.backend.Put(mq.DataID, "epoch: many")
+		d.backend.Put(catalog.Migrations, "epoch: many")
 		d.expectExit("lint", exit.ProblemsFound, "problem: bluegreen.mq: invalid migration history")
 	})
 }
@@ -106,7 +107,7 @@ func TestLintReportsTooLongGroupNames(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		d.backend.Put(mq.DataID, doc)
+		d.backend.Put(catalog.Migrations, doc)
 		d.expectExit("lint", exit.ProblemsFound, `__green" has 121 characters`, `__lane_f" has 122 characters`)
 	})
 }

@@ -7,8 +7,9 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/exit"
-	"github.com/bluegreen-go/bluegreen/control/run"
-	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/control/release"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -26,7 +27,7 @@ func (f *testFleet) releasePayment(file string) {
 		f.mustRun("promote checkout")
 		f.awaitOperator(a)
 	}
-	if a.end(); f.release().State.Status != run.Completed {
+	if a.end(); f.release().State.Status != record.Completed {
 		f.t.Fatalf("the first release is not completed:\n%s", &a.output)
 	}
 }
@@ -83,7 +84,7 @@ func TestMemberWithoutSDKDoesNotStopADeclaredRevert(t *testing.T) {
 	}
 	withFleet(t, func(t *testing.T, f *testFleet) {
 		faultyFleets[mixedGroupCode].plant(f)
-		r := run.NewRunner(store.New(falsifiedBackend{f.backend, f}))
+		r := release.NewRunner(store.New(falsifiedBackend{f.backend, f}))
 		if _, err := r.Replace(t.Context(), string(text), ""); err == nil || !strings.Contains(err.Error(), mixedGroupCode) {
 			t.Fatalf("Replace: got %v, want a refusal", err)
 		}

@@ -16,10 +16,11 @@ import (
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/exit"
 	"github.com/bluegreen-go/bluegreen/devstack"
 	devmq "github.com/bluegreen-go/bluegreen/devstack/rocketmq"
+	"github.com/bluegreen-go/bluegreen/internal/rocketmq/handover"
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 	"github.com/bluegreen-go/bluegreen/mq"
-	"github.com/bluegreen-go/bluegreen/mq/handover"
 	"github.com/bluegreen-go/bluegreen/mq/rmq"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/tracing"
@@ -101,7 +102,7 @@ func testConsumerGroupMigration(t *testing.T) {
 	c.expect("mq prepare checkout --dry-run", exit.OK, "would write bluegreen.mq", "+ prepared:")
 	c.expect("mq prepare checkout", exit.OK, "prepared")
 	c.expect("mq commit checkout", exit.OK, "coloured", "checkout", "published revision 3 of the migration history, epoch 1")
-	doc, _ := srv.Config(sdk.Group, mq.DataID)
+	doc, _ := srv.Config(sdk.Group, catalog.Migrations)
 	history, err := mq.ParseHistory(doc)
 	if err != nil {
 		t.Fatal(err)

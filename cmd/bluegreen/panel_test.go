@@ -16,8 +16,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/cli"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/connect"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/exit"
-	"github.com/bluegreen-go/bluegreen/control/store"
-	"github.com/bluegreen-go/bluegreen/control/web"
+	"github.com/bluegreen-go/bluegreen/internal/control/panel/auth"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
 )
 
 // runWithMemoryBackend runs a command with a backend in memory.
@@ -64,7 +64,7 @@ func TestPanelWithTokens(t *testing.T) {
 	if strings.Contains(line.String(), secret) {
 		t.Errorf("the secret is in the file's line: %s", line.String())
 	}
-	if _, err := web.ParseTokens(line.String()); err != nil {
+	if _, err := auth.ParseTokens(line.String()); err != nil {
 		t.Error(err)
 	}
 	t.Setenv("BLUE_GREEN_PANEL_TOKENS", line.String())

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/exit"
-	"github.com/bluegreen-go/bluegreen/control/foresight"
+	"github.com/bluegreen-go/bluegreen/internal/control/preflight/preview"
 	"github.com/bluegreen-go/bluegreen/registry"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -46,7 +46,7 @@ func TestPlan(t *testing.T) {
 		}
 		var got struct {
 			Steps    []json.RawMessage
-			Forecast foresight.Forecast
+			Forecast preview.Forecast
 		}
 		if err := json.Unmarshal([]byte(d.mustRun("plan -o json "+file)), &got); err != nil || len(got.Steps) != len(got.Forecast.Steps) || got.Forecast.People != 3 {
 			t.Errorf("got %+v, %v", got, err)
@@ -82,7 +82,7 @@ func TestSimulate(t *testing.T) {
 		if err := os.WriteFile(traffic, []byte("{\"seed\": 1}\n{\"seed\": 4000000000, \"calls\": [\"stock\", \"order\"]}\n"), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		var got foresight.Outcome
+		var got preview.Outcome
 		if err := json.Unmarshal([]byte(d.mustRun("simulate -o json --traffic "+traffic+" "+file)), &got); err != nil || got.Requests != 2 || got.Crossings != 0 {
 			t.Errorf("got %+v, %v", got, err)
 		}
@@ -104,7 +104,7 @@ func TestSimulate(t *testing.T) {
 		d.mustRun("finish checkout")
 		blue := func(flags string) int {
 			t.Helper()
-			var got foresight.Outcome
+			var got preview.Outcome
 			if err := json.Unmarshal([]byte(d.mustRun("simulate -o json --traffic "+traffic+" "+flags+" "+file)), &got); err != nil {
 				t.Fatal(err)
 			}
@@ -131,7 +131,7 @@ func TestPreviewWeightMatchesRegistryWeight(t *testing.T) {
 			rules := sdk.NewRules(sdk.FromSource, sdk.Index{}, []*sdk.Channel{ch})
 			for _, c := range sdk.Colors {
 				want := registry.Wanted(rules, sdk.Identity{Service: "order", Color: c}, registry.FullWeight).MetaWeight
-				if got := foresight.PlainWeight(ch, c); got != want {
+				if got := preview.PlainWeight(ch, c); got != want {
 					t.Errorf("%d:%d %s: got %d, want %d", blue, green, c, got, want)
 				}
 			}

@@ -14,8 +14,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/cli"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/connect"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/exit"
-	"github.com/bluegreen-go/bluegreen/control/store"
-	"github.com/bluegreen-go/bluegreen/control/view"
+	"github.com/bluegreen-go/bluegreen/internal/control/status"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -111,7 +111,7 @@ func (d *testCLI) checkReports() {
 	checkContainsAll(d.t, d.mustRun("report checkout r1"), "# Release r1 of checkout", `ticket\|4711`, "| order | v1 | v2 |", "| blue | drained |", "## Where the time went", "release: r1")
 	checkContainsAll(d.t, d.mustRun("report checkout r2"), "| service | before and after | rolled back |", "ann@desk", "## Where the time went\n", "| open blue |", "## Where the time went in the rollback")
 	checkContainsAll(d.t, d.mustRun("report checkout r2"), "## Earlier attempts", "| r1 | order v2, payment v2 |", `| aborted, then replaced | ticket\|4711 |`, "| order | v1 | v3 |")
-	var report view.Report
+	var report status.Report
 	if err := json.Unmarshal([]byte(d.mustRun("report checkout -o json")), &report); err != nil || report.Replaces != "r1" || report.After["order"] != "v3" || report.Before["order"] != "v1" {
 		d.t.Errorf("got %v, %+v", err, report)
 	}

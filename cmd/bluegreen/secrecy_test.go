@@ -16,8 +16,9 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/connect"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/exit"
-	"github.com/bluegreen-go/bluegreen/control/store"
-	"github.com/bluegreen-go/bluegreen/control/web"
+	"github.com/bluegreen-go/bluegreen/internal/control/panel"
+	"github.com/bluegreen-go/bluegreen/internal/control/panel/auth"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
 )
 
 // markedSecret is in each input of these tests. The root package has the test for what users send to a service.
@@ -118,11 +119,11 @@ func applyAndCollect(t *testing.T, d *testCLI, fields string, wantCode int) (pla
 
 func readPanelAsViewer(t *testing.T, d *testCLI) (pages string) {
 	t.Helper()
-	token, secret, err := web.NewToken("vic", web.Viewer)
+	token, secret, err := auth.NewToken("vic", auth.Viewer)
 	if err != nil {
 		t.Fatal(err)
 	}
-	panel, err := web.New(store.New(d.backend), web.WithTokens(token), web.WithLogger(slog.New(slog.DiscardHandler)))
+	panel, err := panel.New(store.New(d.backend), panel.WithTokens(token), panel.WithLogger(slog.New(slog.DiscardHandler)))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -7,9 +7,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/control/run"
-	"github.com/bluegreen-go/bluegreen/internal/environments"
-	"github.com/bluegreen-go/bluegreen/internal/inventory"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
+	"github.com/bluegreen-go/bluegreen/internal/report/environments"
+	"github.com/bluegreen-go/bluegreen/internal/report/inventory"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -23,7 +23,7 @@ func (f *testFleet) completeRelease(a *runningApply) bool {
 	}
 	a.end()
 	f.t.Logf("apply:\n%s", a.output.String())
-	return f.release().State.Status == run.Completed
+	return f.release().State.Status == record.Completed
 }
 
 func isGreen(id sdk.Identity) bool { return id.Color == sdk.Green }
@@ -65,7 +65,7 @@ func TestMixedEnvironmentsWithAReason(t *testing.T) {
 				expectEffect(t, "lint", f.effectInLint(code), c.want)
 				expectEffect(t, "plan", f.effectInPlan(code, next), c.want)
 				a := f.startApply(next)
-				if isWaiting := f.release() != nil && f.release().State.Status == run.Waiting; isWaiting == (c.want == refuses) {
+				if isWaiting := f.release() != nil && f.release().State.Status == record.Waiting; isWaiting == (c.want == refuses) {
 					t.Errorf("apply has drained blue: %t\n%s", isWaiting, a.output.String())
 				}
 			})

@@ -12,15 +12,15 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/jobstatus"
-	"github.com/bluegreen-go/bluegreen/control/store"
-	"github.com/bluegreen-go/bluegreen/internal/catalog"
-	"github.com/bluegreen-go/bluegreen/internal/census"
-	"github.com/bluegreen-go/bluegreen/internal/instancelist"
-	"github.com/bluegreen-go/bluegreen/internal/inventory"
-	"github.com/bluegreen-go/bluegreen/internal/libversion"
-	"github.com/bluegreen-go/bluegreen/internal/lostcontext"
-	"github.com/bluegreen-go/bluegreen/internal/outcome"
-	"github.com/bluegreen-go/bluegreen/internal/presence"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/process/libversion"
+	"github.com/bluegreen-go/bluegreen/internal/registry/presence"
+	"github.com/bluegreen-go/bluegreen/internal/report/census"
+	"github.com/bluegreen-go/bluegreen/internal/report/instancelist"
+	"github.com/bluegreen-go/bluegreen/internal/report/inventory"
+	"github.com/bluegreen-go/bluegreen/internal/report/outcome"
+	"github.com/bluegreen-go/bluegreen/internal/request/lostcontext"
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/job"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -43,7 +43,7 @@ var faultyFleets = map[string]faultyFleet{
 		f.mustRun("finish checkout")
 		f.backend.Put(sdk.ChannelDataID("checkout"), dump)
 	}},
-	"no-index":         {plant: func(f *testFleet) { f.backend.Put(sdk.IndexDataID, "") }},
+	"no-index":         {plant: func(f *testFleet) { f.backend.Put(catalog.Index, "") }},
 	"invalid-document": {plant: func(f *testFleet) { f.backend.Put(sdk.ChannelDataID("checkout"), "share: many") }},
 	"edited-document":  {plant: func(f *testFleet) { f.backend.Put(sdk.ChannelDataID("checkout"), f.document()+"# edited\n") }},
 	"unfit-gray-rules": {plant: func(f *testFleet) {
@@ -51,7 +51,7 @@ var faultyFleets = map[string]faultyFleet{
 		f.mustRun("gray set checkout " + writeTempFile(f.t, "gray.yaml", grayRules))
 		f.backend.Put("bluegreen.list.staff", "")
 	}},
-	"unread-document": {plant: func(f *testFleet) { f.backend.Put(store.HistoryPrefix+"checkout", "{") }},
+	"unread-document": {plant: func(f *testFleet) { f.backend.Put(catalog.History+"checkout", "{") }},
 	"missing-claim":   {needsRelease: true, plant: func(f *testFleet) { f.setOwner("order", "") }},
 	"stale-claim":     {plant: func(f *testFleet) { f.setOwner("order", "checkout") }},
 	"shared-service":  {plant: func(f *testFleet) { f.mustRun("channel create billing --services payment") }},
@@ -280,7 +280,7 @@ func (f *testFleet) setOwner(service, channel string) {
 	ix.Revision++
 	text, err := sdk.Render(ix)
 	f.must(err)
-	f.backend.Put(sdk.IndexDataID, text)
+	f.backend.Put(catalog.Index, text)
 }
 
 // guard turns the processes of order into guards of one instance each, which reports no version.
@@ -328,5 +328,5 @@ func (f *testFleet) migrate(service, channel string) {
 	f.must(err)
 	text, err := h.Document()
 	f.must(err)
-	f.backend.Put(mq.DataID, text)
+	f.backend.Put(catalog.Migrations, text)
 }

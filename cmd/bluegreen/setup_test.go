@@ -17,8 +17,9 @@ import (
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/cli"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/connect"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/exit"
-	"github.com/bluegreen-go/bluegreen/control/run"
-	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/control/release"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -34,7 +35,7 @@ var moments = []string{"lint", "plan", "begin", "drain", "deployed", "open", "sh
 // readEffects returns the cells of each check by moment. A test of package setup keeps the page equal to the list.
 func readEffects(t *testing.T) map[string]map[string]string {
 	t.Helper()
-	text, err := os.ReadFile("../../control/internal/setup/effects.md")
+	text, err := os.ReadFile("../../internal/control/preflight/effects.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -245,15 +246,15 @@ func (f *testFleet) awaitOperator(a *runningApply) bool {
 			return false
 		case <-time.After(5 * time.Second):
 		}
-		if rec := f.release(); rec != nil && rec.State.Status == run.Waiting {
+		if rec := f.release(); rec != nil && rec.State.Status == record.Waiting {
 			return true
 		}
 	}
 	return false
 }
 
-func (f *testFleet) release() *run.Record {
-	rec, _ := run.NewRunner(store.New(f.backend)).Get(f.t.Context(), "checkout")
+func (f *testFleet) release() *record.Record {
+	rec, _ := release.NewRunner(store.New(f.backend)).Get(f.t.Context(), "checkout")
 	return rec
 }
 
@@ -263,13 +264,13 @@ func (f *testFleet) effectInLint(code string) string {
 	if err := json.Unmarshal([]byte(out), &found); err != nil {
 		f.t.Fatalf("lint: %v\n%s%s", err, out, errs)
 	}
-	hasProblem := slices.ContainsFunc(found, func(x store.Finding) bool { return x.Severity == store.Problem })
+	hasProblem := slices.ContainsFunc(found, func(x store.Finding) bool { return x.Severity == store.SeverityProblem })
 	if hasProblem != (exitCode == exit.ProblemsFound) {
 		f.t.Errorf("lint: got exit %d for %v", exitCode, found)
 	}
 	for _, finding := range found {
 		if finding.Code == code {
-			return map[store.Severity]string{store.Problem: refuses, store.Notice: warns}[finding.Severity]
+			return map[store.Severity]string{store.SeverityProblem: refuses, store.SeverityNotice: warns}[finding.Severity]
 		}
 	}
 	f.t.Logf("lint has found %v", found)
@@ -389,6 +390,6 @@ func testFaultDuringRelease(t *testing.T, code string, row map[string]string, fl
 				want = row[moment]
 			}
 		}
-		expectEffect(t, "apply", f.effectInApply(a, code, fleet.blocker, f.release().State.Status == run.Failed), want)
+		expectEffect(t, "apply", f.effectInApply(a, code, fleet.blocker, f.release().State.Status == record.Failed), want)
 	})
 }

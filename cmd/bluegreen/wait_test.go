@@ -10,7 +10,9 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/cli"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/exit"
-	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/control/fleet"
+	"github.com/bluegreen-go/bluegreen/internal/control/fleet/roster"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -43,12 +45,12 @@ func TestWaitPrintsJSON(t *testing.T) {
 		var failure struct {
 			Error string
 			Exit  int
-			Holds []store.Blocker
+			Holds []fleet.Blocker
 		}
 		if err := json.Unmarshal([]byte(stdout), &failure); err != nil || code != exit.NotDrained || failure.Exit != exit.NotDrained {
 			t.Fatalf("exit %d: %s %v", code, stdout, err)
 		}
-		if len(failure.Holds) != 1 || failure.Holds[0].Boot != "boot4" || failure.Holds[0].Kind != store.Busy {
+		if len(failure.Holds) != 1 || failure.Holds[0].Boot != "boot4" || failure.Holds[0].Kind != fleet.KindBusy {
 			t.Errorf("got %+v, want the request that is under way", failure.Holds)
 		}
 		if n := len(regexp.MustCompile(`(?m)^checkout: \d+s of 30s: blue is full: .*busy`).FindAllString(stderr, -1)); n < 25 {
@@ -117,6 +119,6 @@ func TestHostAbsentFromReplicasHookCountsAsDead(t *testing.T) {
 
 // agentList is the JSON output of agent list.
 type agentList struct {
-	Roster  *store.Roster
-	Missing []store.Blocker
+	Roster  *roster.Document
+	Missing []fleet.Blocker
 }

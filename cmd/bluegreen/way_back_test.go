@@ -9,8 +9,9 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/exit"
-	"github.com/bluegreen-go/bluegreen/control/run"
-	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/control/release"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -165,7 +166,7 @@ func TestCorrectedPlanKeepsItsName(t *testing.T) {
 		f.expectExit("apply --fail-fast "+broken, exit.NeedsOperator, "deploi.sh")
 		f.expectExit("apply "+corrected, exit.Refused, "to continue with this plan, add --replace")
 		f.startApply(corrected, "--replace")
-		if rec := f.release(); rec.Release() != "r1" || !rec.ParsedPlan().Deploy.Manual || rec.State.Status != run.Waiting {
+		if rec := f.release(); rec.Release() != "r1" || !rec.ParsedPlan().Deploy.Manual || rec.State.Status != record.Waiting {
 			t.Errorf("got %+v, want r1 at its deployment by hand", rec.State)
 		}
 	})
@@ -177,7 +178,7 @@ func TestReleaseBeginsOnAHostWithoutTheScript(t *testing.T) {
 		t.Fatal(err)
 	}
 	withFleet(t, func(t *testing.T, f *testFleet) {
-		_, err := run.NewRunner(store.New(f.backend)).Begin(t.Context(), string(text))
+		_, err := release.NewRunner(store.New(f.backend)).Begin(t.Context(), string(text))
 		f.must(err)
 		before := f.document()
 		f.expectExit("run --fail-fast checkout", exit.NeedsOperator, "[cannot-deploy]")

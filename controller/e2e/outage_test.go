@@ -9,7 +9,7 @@ import (
 
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/bluegreen-go/bluegreen/controller/api/v1alpha1"
+	"github.com/bluegreen-go/bluegreen/controller/internal/v1alpha1"
 )
 
 // crash kills the processes of the services, and keeps their present code from starting again.

@@ -8,8 +8,8 @@ import (
 
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/bluegreen-go/bluegreen/controller/api/v1alpha1"
 	"github.com/bluegreen-go/bluegreen/controller/e2e/internal/kubelet"
+	"github.com/bluegreen-go/bluegreen/controller/internal/v1alpha1"
 )
 
 const serviceMonitorKind = `

@@ -5,7 +5,7 @@ package e2e
 import (
 	"testing"
 
-	"github.com/bluegreen-go/bluegreen/controller/api/v1alpha1"
+	"github.com/bluegreen-go/bluegreen/controller/internal/v1alpha1"
 )
 
 func TestChartValuesRestartNoPod(t *testing.T) {

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/devstack/rocketmq"
-	"github.com/bluegreen-go/bluegreen/devstack/rocketmq/conformance"
+	"github.com/bluegreen-go/bluegreen/internal/test/rocketmqconformance"
 	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 )
 
@@ -16,7 +16,7 @@ func TestConformance(t *testing.T) {
 	levels := slices.Repeat([]time.Duration{100 * time.Millisecond}, 19)
 	srv := rocketmq.RunT(t, rocketmq.WithDelayLevels(levels...), rocketmq.WithPropertyFilter(),
 		rocketmq.WithTransactionChecks(100*time.Millisecond, 100*time.Millisecond, 3))
-	conformance.Run(t, conformance.Target{
+	rocketmqconformance.Run(t, rocketmqconformance.Target{
 		NameServer: srv.NameServerAddr(), Broker: srv.BrokerAddr(), FirstDelay: 100 * time.Millisecond, Checks: 3,
 	})
 }

@@ -2,8 +2,6 @@
 // server and one or more brokers. Unmodified clients (rocketmq-client-go v2) connect to it over
 // loopback. It starts in milliseconds.
 //
-// This package is stable: it stays compatible, and still gets new features.
-//
 // Use [RunT] in tests and [Start] in programs:
 //
 //	srv := rocketmq.RunT(t)

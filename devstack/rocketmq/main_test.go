@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/devstack/rocketmq/conformance"
+	"github.com/bluegreen-go/bluegreen/internal/test/rocketmqconformance"
 )
 
 // serverStackMarker is a part of the stack trace of every goroutine of a server.
@@ -19,7 +19,7 @@ const serverStackMarker = "/devstack/internal/rmqwire."
 // because rocketmq-client-go leaves many behind, for half a minute, an hour or a month. The tests
 // of the server's own package use no client and check for all of them.
 func TestMain(m *testing.M) {
-	conformance.SilenceClients()
+	rocketmqconformance.SilenceClients()
 	if err := flag.Set("test.parallel", "8"); err != nil { // most tests wait
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)

@@ -1,6 +1,9 @@
 package rocketmq
 
-import "github.com/bluegreen-go/bluegreen/devstack/internal/rmqwire"
+import (
+	"github.com/bluegreen-go/bluegreen/devstack/internal/rmqwire"
+	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
+)
 
 // Code is the code of a request in the protocol. [AnyRequest] stands for all requests.
 type Code int
@@ -27,7 +30,7 @@ const (
 )
 
 // String returns the protocol's name of the request.
-func (c Code) String() string { return rmqwire.RequestName(int(c)) }
+func (c Code) String() string { return remoting.RequestName(int(c)) }
 
 // Answer codes for [Server.RefuseRequests] and [Verdict].
 const (

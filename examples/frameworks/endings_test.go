@@ -16,7 +16,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen"
 	"github.com/bluegreen-go/bluegreen/bggrpc"
-	"github.com/bluegreen-go/bluegreen/internal/freeport"
+	"github.com/bluegreen-go/bluegreen/internal/system/freeport"
 	"github.com/bluegreen-go/bluegreen/internal/test/endings/grpcendings"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 )

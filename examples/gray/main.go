@@ -18,7 +18,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/control/store/transition"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -72,7 +73,7 @@ type demo struct {
 
 // startRelease drains blue for the new code and then opens it without a share.
 func (d *demo) startRelease() error {
-	gray, err := store.ParseGray(grayRules)
+	gray, err := transition.ParseGray(grayRules)
 	if err != nil {
 		return err
 	}

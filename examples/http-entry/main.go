@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen"
+	"github.com/bluegreen-go/bluegreen/internal/rules/condition"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
@@ -35,7 +36,7 @@ func run() error {
 		Requires: []string{"entry-rules"}, // only processes with this feature may follow these rules
 		State:    sdk.Active, Share: sdk.PerColor[int]{Blue: 20, Green: 80}, Stage: sdk.Both(sdk.Full),
 		Key:   "x-user", // the same user always gets the same colour
-		Entry: []sdk.EntryRule{{Name: "testers", Color: sdk.Blue, When: []sdk.Condition{{Attribute: "x-user", Prefix: "test-"}}}},
+		Entry: []sdk.EntryRule{{Name: "testers", Color: sdk.Blue, When: []condition.Condition{{Attribute: "x-user", Prefix: "test-"}}}},
 	})
 	if err != nil {
 		return err

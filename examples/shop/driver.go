@@ -6,10 +6,11 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/control/plan"
-	"github.com/bluegreen-go/bluegreen/control/run"
-	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/examples/shop/internal/tally"
+	"github.com/bluegreen-go/bluegreen/internal/control/plan"
+	"github.com/bluegreen-go/bluegreen/internal/control/release"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -40,7 +41,7 @@ type releaseDriver struct {
 	// while requests are measured.
 	setFullLoad func(bool)
 
-	runner              *run.Runner
+	runner              *release.Runner
 	steps               []step
 	stepIndex           int         // index of the current step
 	sampleStart         time.Time   // start of the current sample
@@ -74,8 +75,8 @@ func (d *releaseDriver) runPlan(ctx context.Context, steps []step) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	d.steps, d.cancelRelease = steps, cancel
-	r := run.NewRunner(d.store, run.WithAuthor("examples/shop"), run.WithPoll(operatorPollInterval), run.WithDeployer(d),
-		run.WithObserver(func(c run.Change) {
+	r := release.NewRunner(d.store, release.WithAuthor("examples/shop"), release.WithPoll(operatorPollInterval), release.WithDeployer(d),
+		release.WithObserver(func(c record.Change) {
 			if err := d.handleChange(ctx, c); err != nil {
 				cancel(fmt.Errorf("%s: %w", d.currentStep().title, err))
 			}
@@ -87,7 +88,7 @@ func (d *releaseDriver) runPlan(ctx context.Context, steps []step) error {
 	switch rec, err := r.Run(ctx, shopChannel); {
 	case err != nil:
 		return errors.Join(err, context.Cause(ctx))
-	case rec.State.Status != run.Completed || d.stepIndex != len(steps):
+	case rec.State.Status != record.Completed || d.stepIndex != len(steps):
 		return fmt.Errorf("the release is %s after %d of %d steps", rec.State.Status, d.stepIndex, len(steps))
 	}
 	if err := d.endSample(ctx, financeChannel); err != nil {
@@ -103,20 +104,20 @@ func (d *releaseDriver) currentStep() step { return d.steps[min(d.stepIndex, len
 
 // handleChange handles each change of the release while the runner waits. It also performs the manual
 // steps.
-func (d *releaseDriver) handleChange(ctx context.Context, c run.Change) error {
+func (d *releaseDriver) handleChange(ctx context.Context, c record.Change) error {
 	switch {
-	case c.Status == run.Failed || c.Input == run.Fail:
+	case c.Status == record.Failed || c.Input == record.Fail:
 		return errors.New(c.Why)
-	case c.Input == run.GateBad && d.currentStep().action != actionAwaitGate:
+	case c.Input == record.GateBad && d.currentStep().action != actionAwaitGate:
 		return errors.New(c.Why)
-	case c.Input == run.GateBad:
+	case c.Input == record.GateBad:
 		d.faultDetectionTimer.Stop()
 		d.setFullLoad(false)
 		d.onVerdict(c.Why)
 		d.stepIndex++
-	case c.Input == run.Abort, c.Input == run.Retry, c.Input == run.Continue, c.Step == manualApprovalStep:
+	case c.Input == record.Abort, c.Input == record.Retry, c.Input == record.Continue, c.Step == manualApprovalStep:
 		return nil // triggered by the demo itself, or not part of its script
-	case c.Input == run.Done:
+	case c.Input == record.Done:
 		if err := d.finishStep(ctx); err != nil {
 			return err
 		}
@@ -170,20 +171,20 @@ func (d *releaseDriver) finishStep(ctx context.Context) error {
 	d.stepIndex++
 	switch {
 	case s.action == actionAbort:
-		return d.submitInput(ctx, run.Retry, "retry with the hotfix version")
+		return d.submitInput(ctx, record.Retry, "retry with the hotfix version")
 	case s.needsOperator && d.currentStep().action != actionAwaitGate:
-		return d.submitInput(ctx, run.Continue, "")
+		return d.submitInput(ctx, record.Continue, "")
 	}
 	return nil
 }
 
-func (d *releaseDriver) submitInput(ctx context.Context, in run.Input, why string) error {
+func (d *releaseDriver) submitInput(ctx context.Context, in record.Input, why string) error {
 	_, err := d.runner.Submit(ctx, shopChannel, in, why)
 	return err
 }
 
-// Deploy implements [run.Deployer] with the processes of the demo.
-func (d *releaseDriver) Deploy(ctx context.Context, what run.Deployment) error {
+// Deploy implements [steps.Deployer] with the processes of the demo.
+func (d *releaseDriver) Deploy(ctx context.Context, what record.Deployment) error {
 	return d.processes.deploy(ctx, what.Channel, what.Color, d.currentStep().version)
 }
 

@@ -13,7 +13,7 @@
 //	settlement.go           a timed job with shards on several processes
 //	service.go, gateway.go, nosdk.go   the processes; dubbo.go: their dubbo-go
 //	script.go               the release, as data
-//	driver.go               runs the release with control/store; operator.go opens the store
+//	driver.go               runs the release with internal/control/store; operator.go opens the store
 //	child.go, process.go, fleet.go, events.go   the child processes, which run the same program
 //	load.go                 the load at the gateway
 //	internal/tally          the checks: crossings, shares, drained processes, verdict

@@ -16,7 +16,7 @@ import (
 	"github.com/apache/rocketmq-client-go/v2/rlog"
 
 	"github.com/bluegreen-go/bluegreen/examples/shop/internal/tally"
-	"github.com/bluegreen-go/bluegreen/mq/handover"
+	"github.com/bluegreen-go/bluegreen/internal/rocketmq/handover"
 	"github.com/bluegreen-go/bluegreen/mq/rmq"
 )
 

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/control/store"
-	"github.com/bluegreen-go/bluegreen/sdk"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 )
 
@@ -48,7 +48,7 @@ type observedBackend struct {
 func (w observedBackend) Publish(ctx context.Context, dataID, content, old string) error {
 	before := time.Now()
 	err := w.Backend.Publish(ctx, dataID, content, old)
-	if err == nil && strings.HasPrefix(dataID, sdk.ChannelPrefix) {
+	if err == nil && strings.HasPrefix(dataID, catalog.Channel) {
 		w.onPublish(before)
 	}
 	return err

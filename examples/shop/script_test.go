@@ -3,7 +3,7 @@ package main
 import (
 	"testing"
 
-	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/control/store/transition"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -16,7 +16,7 @@ func mustReleaseSteps(t *testing.T) []step {
 	return steps
 }
 
-// TestStoreAllowsEveryScriptedStep applies the script to the pure functions of control/store. Each step must be
+// TestStoreAllowsEveryScriptedStep applies the script to the pure functions of internal/control/store. Each step must be
 // allowed in its state, each colour must be at stage out for its deployment, and both colours must
 // end with the same version.
 func TestStoreAllowsEveryScriptedStep(t *testing.T) {
@@ -54,13 +54,15 @@ func applyStep(ch *sdk.Channel, s step) (*sdk.Channel, error) {
 		return func(ch *sdk.Channel) (*sdk.Channel, error) { return f(ch, s.color) }
 	}
 	for _, f := range map[action][]publish{
-		actionActivate: {func(ch *sdk.Channel) (*sdk.Channel, error) { return store.Activate(ch, sdk.Release{}) }},
-		actionShare:    {func(ch *sdk.Channel) (*sdk.Channel, error) { return store.Split(ch, s.share) }},
-		actionOpen:     {of(store.Register)},
-		actionClose:    {func(ch *sdk.Channel) (*sdk.Channel, error) { return store.Split(ch, shareWithoutColor(s.color)) }, of(store.HandOver), of(store.TakeOut)},
-		actionAbort:    {of(store.Withdraw), of(store.TakeOut)},
-		actionPromote:  {of(store.Promote)},
-		actionFinish:   {store.Balance, store.Deactivate},
+		actionActivate: {func(ch *sdk.Channel) (*sdk.Channel, error) { return transition.Activate(ch, sdk.Release{}) }},
+		actionShare:    {func(ch *sdk.Channel) (*sdk.Channel, error) { return transition.SetShare(ch, s.share) }},
+		actionOpen:     {of(transition.RegisterColor)},
+		actionClose: {func(ch *sdk.Channel) (*sdk.Channel, error) {
+			return transition.SetShare(ch, shareWithoutColor(s.color))
+		}, of(transition.MoveConsumersAndJobs), of(transition.TakeOut)},
+		actionAbort:   {of(transition.BeginAbort), of(transition.TakeOut)},
+		actionPromote: {of(transition.Promote)},
+		actionFinish:  {transition.EqualizeShares, transition.Deactivate},
 	}[s.action] {
 		next, err := f(ch)
 		if err != nil {

@@ -22,9 +22,9 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/control/lines"
-	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/devstack"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/control/versionset"
 	"github.com/bluegreen-go/bluegreen/sdk/line"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 )
@@ -72,7 +72,7 @@ func run(ctx context.Context, out io.Writer) (err error) {
 	if err := s.SetJitter(ctx, 0); err != nil { // only two gateways send reports, so no delay is needed
 		return err
 	}
-	d := &demo{ctx: ctx, out: out, dir: dir, versionSets: lines.New(s, lines.WithPoll(50*time.Millisecond), lines.WithSettle(300*time.Millisecond)), previousVersions: map[string]string{}}
+	d := &demo{ctx: ctx, out: out, dir: dir, versionSets: versionset.New(s, versionset.WithPoll(50*time.Millisecond), versionset.WithSettle(300*time.Millisecond)), previousVersions: map[string]string{}}
 	if err := d.addVersion("3.4"); err != nil {
 		return err
 	}
@@ -95,7 +95,7 @@ type demo struct {
 	ctx              context.Context //nolint:containedctx // of the whole program
 	out              io.Writer
 	dir              string
-	versionSets      *lines.Lines
+	versionSets      *versionset.Lines
 	gateways         []*gateway
 	previousVersions map[string]string // version of each tenant's last job
 }
@@ -117,19 +117,19 @@ func (d *demo) runSteps(nightly chan struct{}) error {
 			errs = append(errs, f())
 		}
 	}
-	move := func(s lines.Step, version string, percent float64) {
+	move := func(s versionset.Step, version string, percent float64) {
 		step(func() error {
 			now, err := d.versionSets.Move(d.ctx, engineName, s)
 			return errors.Join(err, d.expectTenantShare(now, version, percent))
 		})
 	}
 	step(func() error { return d.addVersion("3.5") })
-	move(lines.Swap("3.5", 0), "3.5", 0)
-	move(lines.Percent(20), "3.5", 20)
-	move(lines.Rollback(), "3.4", 100) // the new version computes wrong sums
+	move(versionset.Swap("3.5", 0), "3.5", 0)
+	move(versionset.Percent(20), "3.5", 20)
+	move(versionset.Rollback(), "3.4", 100) // the new version computes wrong sums
 	step(func() error { return d.addVersion("3.5.1") })
-	move(lines.Swap("3.5.1", 20), "3.5.1", 20)
-	move(lines.Percent(100), "3.5.1", 100)
+	move(versionset.Swap("3.5.1", 20), "3.5.1", 20)
+	move(versionset.Percent(100), "3.5.1", 100)
 	step(func() error { return d.removeVersion("3.5") })
 	time.AfterFunc(time.Second, func() { close(nightly) }) // end the last job on the oldest version
 	step(func() error { return d.removeVersion("3.4") })
@@ -152,7 +152,7 @@ func (d *demo) addVersion(version string) error {
 // removeVersion waits until nothing runs on a version and removes it.
 func (d *demo) removeVersion(version string) error {
 	began := time.Now()
-	now, err := d.versionSets.Retire(d.ctx, engineName, version, time.Minute, lines.Over{})
+	now, err := d.versionSets.Retire(d.ctx, engineName, version, time.Minute, versionset.Over{})
 	if err != nil {
 		return err
 	}

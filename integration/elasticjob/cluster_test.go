@@ -16,8 +16,9 @@ import (
 	"github.com/bluegreen-go/bluegreen/integration/elasticjob"
 	"github.com/bluegreen-go/bluegreen/integration/loopback"
 	"github.com/bluegreen-go/bluegreen/integration/zookeeper"
+	drainer "github.com/bluegreen-go/bluegreen/internal/job/elasticjob"
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
-	drainer "github.com/bluegreen-go/bluegreen/job/elasticjob"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -212,7 +213,7 @@ func (w *testCluster) publishBlueStage(blue sdk.Stage) {
 	if text, err = ix.Document(); err != nil {
 		w.t.Fatal(err)
 	}
-	w.ruleSource.Put(sdk.IndexDataID, text)
+	w.ruleSource.Put(catalog.Index, text)
 }
 
 // awaitCondition waits for a condition.

@@ -10,9 +10,9 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/bluegreen-go/bluegreen/integration/elasticjob"
+	drainer "github.com/bluegreen-go/bluegreen/internal/job/elasticjob"
 	"github.com/bluegreen-go/bluegreen/internal/test/leakcheck"
 	"github.com/bluegreen-go/bluegreen/internal/test/soak"
-	drainer "github.com/bluegreen-go/bluegreen/job/elasticjob"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 

@@ -1,5 +1,5 @@
 // Package elasticjob runs real ElasticJob servers in Java and reads the log of their runs. The
-// servers do not use this module. The tests show how package job/elasticjob controls them.
+// servers do not use this module. The tests show how package internal/job/elasticjob controls them.
 package elasticjob
 
 import (

@@ -8,8 +8,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/integration/nacos"
+	"github.com/bluegreen-go/bluegreen/internal/control/fleet"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
 	"github.com/bluegreen-go/bluegreen/internal/test/dubbotest"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -110,8 +111,8 @@ func (w *testCluster) awaitOverrideReported(t *testing.T, n *dubbotest.Node, boo
 	eventually.True(t, "the operator is told of it", func() bool {
 		_, err := w.store.WaitConverged(t.Context(), channelName, time.Millisecond)
 		wait, ok := errors.AsType[*store.WaitError](err)
-		return ok && slices.ContainsFunc(wait.Holds, func(h store.Blocker) bool {
-			return h.Kind == store.Blind && h.Boot == boot && strings.Contains(h.Detail, "overridden")
+		return ok && slices.ContainsFunc(wait.Holds, func(h fleet.Blocker) bool {
+			return h.Kind == fleet.KindBlind && h.Boot == boot && strings.Contains(h.Detail, "overridden")
 		})
 	})
 	w.logf("console: %q noticed and named within %.1f s", drift, time.Since(from).Seconds())

@@ -8,8 +8,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/integration/internal/proc"
+	"github.com/bluegreen-go/bluegreen/internal/control/fleet"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -38,7 +39,7 @@ func (w *testCluster) testCallerCrash(t *testing.T) {
 	n.Kill()
 	from, began := w.eventCount(), time.Now()
 	wait := runInBackground(func() error { return w.publishShareWithTimeout(5*time.Second, 1, 2) })
-	eventually.True(t, "the operator misses it", func() bool { return w.hasMatchingEvent(from, matchBlocker(store.Missing, "kiosk")) })
+	eventually.True(t, "the operator misses it", func() bool { return w.hasMatchingEvent(from, matchBlocker(fleet.KindMissing, "kiosk")) })
 	w.logf("a caller dies: missed after %.1f s", time.Since(began).Seconds())
 	if err := wait(); err == nil {
 		t.Error("the operator went on without it, want it to wait")

@@ -5,7 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/control/fleet"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -26,7 +27,7 @@ func TestColourThatNacosHasLostKeepsItsCalls(t *testing.T) {
 	})
 	eventually.True(t, "the status says that callers still reach it", func() bool {
 		st, err := w.store.Status(t.Context(), channelName)
-		return err == nil && len(st.Faults) == 1 && st.Faults[0].Kind == store.Unlisted && st.Faults[0].Service == "payment"
+		return err == nil && len(st.Faults) == 1 && st.Faults[0].Kind == fleet.KindUnlisted && st.Faults[0].Service == "payment"
 	})
 	sleepRealTime(12 * time.Second) // longer than an outage explains a missing instance
 	w.awaitMoreCalls(t)

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"os"
 
-	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
 	"github.com/bluegreen-go/bluegreen/internal/test/login"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	rules "github.com/bluegreen-go/bluegreen/sdk/nacos"

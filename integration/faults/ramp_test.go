@@ -3,7 +3,8 @@ package faults_test
 import (
 	"testing"
 
-	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/control/fleet"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
 	"github.com/bluegreen-go/bluegreen/internal/test/dubbotest"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -26,7 +27,7 @@ func runInBackground(f func() error) (wait func() error) {
 
 // matchBlocker returns a function that reports whether an event names a blocker of the given kind and
 // service.
-func matchBlocker(kind store.BlockerKind, service string) func(store.Event) bool {
+func matchBlocker(kind fleet.BlockerKind, service string) func(store.Event) bool {
 	return func(e store.Event) bool {
 		w, ok := e.(store.Waiting)
 		if !ok {
@@ -56,7 +57,7 @@ func (w *testCluster) testProviderCrash(t *testing.T) {
 			_, err := w.store.Share(t.Context(), channelName, sdk.PerColor[int]{Blue: 1, Green: 1 + i})
 			return err
 		})
-		eventually.True(t, "the operator misses it", func() bool { return w.hasMatchingEvent(from, matchBlocker(store.Missing, "order")) })
+		eventually.True(t, "the operator misses it", func() bool { return w.hasMatchingEvent(from, matchBlocker(fleet.KindMissing, "order")) })
 		w.respawnOrderProcess(c, 0, "v1").AwaitReady()
 		if err := wait(); err != nil {
 			t.Fatal(err)

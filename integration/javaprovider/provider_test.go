@@ -9,9 +9,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/control/store/transition"
+	"github.com/bluegreen-go/bluegreen/internal/registry/guard"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
-	"github.com/bluegreen-go/bluegreen/registry/guard"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -23,7 +24,7 @@ const sampleSize = 200
 const smallSampleSize = 30
 
 // TestJavaServiceInARelease tests a Java service that is neutral, and then the same service with
-// registry/guard. It is a single test, because each start of a Java process takes seconds.
+// internal/registry/guard. It is a single test, because each start of a Java process takes seconds.
 func TestJavaServiceInARelease(t *testing.T) {
 	s := newTestCluster(t)
 	began := time.Now()
@@ -64,8 +65,8 @@ func (s *testCluster) testUncoloredServiceIsRejected(t *testing.T) {
 		return true
 	})
 	_, err := s.store.Activate(t.Context(), channelName, sdk.Release{ID: "r1", Stable: sdk.Green})
-	refused, ok := errors.AsType[*store.RuleError](err)
-	if !ok || refused.Rule != store.Order {
+	refused, ok := errors.AsType[*transition.RuleError](err)
+	if !ok || refused.Rule != transition.RuleStepOrder {
 		t.Fatalf("activate: %v, want it refused", err)
 	}
 	t.Log(err)
@@ -109,7 +110,7 @@ func (s *testCluster) testGuardedServiceFollowsRules(t *testing.T) {
 	})
 	eventually.True(t, "control has heard of the colours", func() bool {
 		_, err := s.store.Activate(t.Context(), channelName, sdk.Release{ID: "r2", Stable: sdk.Green})
-		if _, refused := errors.AsType[*store.RuleError](err); !refused && err != nil {
+		if _, refused := errors.AsType[*transition.RuleError](err); !refused && err != nil {
 			t.Fatal(err)
 		}
 		return err == nil
@@ -214,7 +215,7 @@ func isNearFraction(n int, p float64) bool {
 }
 
 // releaseGuardedInstances stops the control of the Java service and checks that its registrations
-// contain no changes by registry/guard any more.
+// contain no changes by internal/registry/guard any more.
 func (s *testCluster) releaseGuardedInstances(t *testing.T) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), eventually.Limit)

@@ -14,8 +14,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/integration/internal/program"
 	"github.com/bluegreen-go/bluegreen/integration/loopback"
 	"github.com/bluegreen-go/bluegreen/integration/nacos"
-	"github.com/bluegreen-go/bluegreen/internal/freeport"
-	"github.com/bluegreen-go/bluegreen/internal/javarule"
+	"github.com/bluegreen-go/bluegreen/internal/registry/javarule"
+	"github.com/bluegreen-go/bluegreen/internal/system/freeport"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 )
 

@@ -23,6 +23,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/integration/nacos"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/internal/test/login"
 	"github.com/bluegreen-go/bluegreen/internal/test/soak"
@@ -191,7 +192,7 @@ func (f *processGroup) publishChannel(ch *sdk.Channel, jitter time.Duration) {
 	if err != nil {
 		f.t.Fatal(err)
 	}
-	f.rules.Put(sdk.IndexDataID, index) // before the channel, so that its change uses the new delay
+	f.rules.Put(catalog.Index, index) // before the channel, so that its change uses the new delay
 	f.rules.Put(sdk.ChannelDataID(ch.Name), doc)
 }
 

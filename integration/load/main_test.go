@@ -1,5 +1,5 @@
 // Package load_test measures the load of one change of the rules on a real Nacos. It also checks
-// that a service with external instances (package registry/guard) follows the rules.
+// that a service with external instances (package internal/registry/guard) follows the rules.
 package load_test
 
 import (

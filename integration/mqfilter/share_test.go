@@ -10,6 +10,7 @@ import (
 	"github.com/apache/rocketmq-client-go/v2/primitive"
 
 	"github.com/bluegreen-go/bluegreen/integration/rocketmq"
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/internal/test/sdktest"
 	"github.com/bluegreen-go/bluegreen/mq"
@@ -37,7 +38,7 @@ func testSmallShareFetchesFewMessages(t *testing.T, s *rocketmq.Server) {
 	mustSucceed(t, err)
 	doc, err := w.newHistory(2).Document()
 	mustSucceed(t, err)
-	source.Put(mq.DataID, doc)
+	source.Put(catalog.Migrations, doc)
 
 	var mu sync.Mutex
 	handled, counts := map[string]processAndGroup{}, map[processAndGroup]int{}

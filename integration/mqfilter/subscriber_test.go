@@ -21,6 +21,7 @@ import (
 	"github.com/apache/rocketmq-client-go/v2/consumer"
 	"github.com/apache/rocketmq-client-go/v2/primitive"
 
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/mq/rmq"
@@ -183,7 +184,7 @@ func startColoredConsumers(s subscriberConfig, handle bodyHandler) (fetched func
 	if err != nil {
 		return nil, err
 	}
-	source.Put(mq.DataID, s.History)
+	source.Put(catalog.Migrations, s.History)
 	of, err := sdk.NewClient(sdk.Identity{Service: "shop", Color: sdk.Green}, source, sdk.WithLastGoodFile(""), sdk.WithLogger(slog.New(slog.DiscardHandler)))
 	if err != nil {
 		return nil, err

@@ -15,7 +15,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/integration/internal/proc"
 	"github.com/bluegreen-go/bluegreen/integration/rocketmq"
-	"github.com/bluegreen-go/bluegreen/internal/freeport"
+	"github.com/bluegreen-go/bluegreen/internal/system/freeport"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 )
 

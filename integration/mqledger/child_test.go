@@ -12,9 +12,9 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
-	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -102,7 +102,7 @@ func runChild(raw string) error {
 			return s.stop()
 		}
 		if c.ID == 0 {
-			if c.DataID == mq.DataID {
+			if c.DataID == catalog.Migrations {
 				<-time.NewTimer(cfg.Late).C
 			}
 			source.Put(c.DataID, c.Content)

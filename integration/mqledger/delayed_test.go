@@ -18,12 +18,13 @@ import (
 	"github.com/apache/rocketmq-client-go/v2/primitive"
 	"github.com/apache/rocketmq-client-go/v2/producer"
 
-	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/integration/rocketmq"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/rocketmq/handover"
 	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/mq"
-	"github.com/bluegreen-go/bluegreen/mq/handover"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
@@ -161,7 +162,7 @@ func (blockingTransaction) CheckLocalTransaction(*primitive.MessageExt) primitiv
 // transaction ends later.
 func sendDelayedMessages(t *testing.T, names []string, rules *store.Memory, tr blockingTransaction) (ended <-chan error) {
 	t.Helper()
-	doc, err := rules.Load(t.Context(), mq.DataID)
+	doc, err := rules.Load(t.Context(), catalog.Migrations)
 	mustSucceed(t, err)
 	history, err := mq.ParseHistory(doc)
 	mustSucceed(t, err)

@@ -8,11 +8,12 @@ import (
 
 	"github.com/apache/rocketmq-client-go/v2/primitive"
 
-	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/integration/rocketmq"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/rocketmq/handover"
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/mq"
-	"github.com/bluegreen-go/bluegreen/mq/handover"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
@@ -43,7 +44,7 @@ func testLaneHandlesItsMessagesOnce(t *testing.T, names []string) {
 			g, err := admin.LookLane(t.Context(), "f-1", sub)
 			return err == nil && len(g.Members) == 1 && g.Members[0].Lane == "f-1"
 		})
-		doc, err := rules.Load(t.Context(), mq.DataID)
+		doc, err := rules.Load(t.Context(), catalog.Migrations)
 		mustSucceed(t, err)
 		history, err := mq.ParseHistory(doc)
 		mustSucceed(t, err)

@@ -10,6 +10,7 @@ import (
 	"github.com/apache/rocketmq-client-go/v2/primitive"
 
 	"github.com/bluegreen-go/bluegreen/integration/mqledger"
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/internal/test/sdktest"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/mq/rmq"
@@ -183,7 +184,7 @@ func (c *ownershipRuleTest) publishHistory(h *mq.History) error {
 	defer c.mu.Unlock()
 	c.migrationTimes = append(c.migrationTimes, time.Now())
 	for i, p := range c.processes {
-		time.AfterFunc(time.Duration(i)*lagBetweenProcesses, func() { p.source.Put(mq.DataID, doc) })
+		time.AfterFunc(time.Duration(i)*lagBetweenProcesses, func() { p.source.Put(catalog.Migrations, doc) })
 	}
 	return err
 }

@@ -4,7 +4,7 @@ import (
 	"context"
 	"sync"
 
-	"github.com/bluegreen-go/bluegreen/mq"
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -18,7 +18,7 @@ type freezableSource struct {
 }
 
 func (g *freezableSource) freeze(ctx context.Context) error {
-	doc, err := g.Source.Load(ctx, mq.DataID)
+	doc, err := g.Source.Load(ctx, catalog.Migrations)
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.frozenHistory = &doc
@@ -29,7 +29,7 @@ func (g *freezableSource) unfreeze(ctx context.Context) error {
 	g.mu.Lock()
 	g.frozenHistory = nil
 	g.mu.Unlock()
-	doc, err := g.Source.Load(ctx, mq.DataID)
+	doc, err := g.Source.Load(ctx, catalog.Migrations)
 	g.notifyWatchers(doc)
 	return err
 }
@@ -56,7 +56,7 @@ func (g *freezableSource) Load(ctx context.Context, dataID string) (string, erro
 	g.mu.Lock()
 	still := g.frozenHistory
 	g.mu.Unlock()
-	if dataID == mq.DataID && still != nil {
+	if dataID == catalog.Migrations && still != nil {
 		return *still, nil
 	}
 	return g.Source.Load(ctx, dataID)
@@ -64,7 +64,7 @@ func (g *freezableSource) Load(ctx context.Context, dataID string) (string, erro
 
 // Watch implements sdk.Source. It never removes watchers of the history.
 func (g *freezableSource) Watch(dataID string, changed func(string)) (stop func(), err error) {
-	if dataID != mq.DataID {
+	if dataID != catalog.Migrations {
 		return g.Source.Watch(dataID, changed)
 	}
 	g.mu.Lock()

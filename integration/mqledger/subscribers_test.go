@@ -7,11 +7,12 @@ import (
 	"testing"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/integration/mqledger"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/rocketmq/handover"
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/mq"
-	"github.com/bluegreen-go/bluegreen/mq/handover"
 	"github.com/bluegreen-go/bluegreen/mq/rmq"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -79,7 +80,7 @@ func newTestSubscriber(t *testing.T, b restartableBroker, pause time.Duration) *
 	index := &sdk.Index{APIVersion: sdk.APIVersion, Revision: 1, Channels: map[string]int64{channelName: 1}}
 	text, err := index.Document()
 	mustSucceed(t, err)
-	w.rules.Put(sdk.IndexDataID, text)
+	w.rules.Put(catalog.Index, text)
 	w.publishChannel(func(*sdk.Channel) {})
 
 	w.laggingSource = &freezableSource{Source: w.rules}
@@ -115,7 +116,7 @@ func (w *testSubscriber) addNode(name string, n subscriberNode) {
 func (w *testSubscriber) startChild(name string, color sdk.Color) {
 	w.t.Helper()
 	cfg := childConfig{Color: color, Names: w.broker.nameServerAddr, Late: 100 * time.Millisecond, Documents: map[string]string{}}
-	for _, id := range []string{sdk.IndexDataID, sdk.ChannelDataID(channelName), mq.DataID} {
+	for _, id := range []string{catalog.Index, sdk.ChannelDataID(channelName), catalog.Migrations} {
 		doc, err := w.rules.Load(w.t.Context(), id)
 		mustSucceed(w.t, err)
 		cfg.Documents[id] = doc
@@ -169,7 +170,7 @@ func (w *testSubscriber) publishChannel(change func(*sdk.Channel)) {
 // loadHistory returns the newest history of migrations.
 func (w *testSubscriber) loadHistory() *mq.History {
 	w.t.Helper()
-	doc, err := w.rules.Load(w.t.Context(), mq.DataID)
+	doc, err := w.rules.Load(w.t.Context(), catalog.Migrations)
 	mustSucceed(w.t, err)
 	h, err := mq.ParseHistory(doc)
 	mustSucceed(w.t, err)

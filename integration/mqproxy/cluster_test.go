@@ -14,13 +14,14 @@ import (
 	"github.com/apache/rocketmq-client-go/v2/primitive"
 	v2 "github.com/apache/rocketmq-clients/golang/v5/protocol/v2"
 
-	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/integration/rocketmq"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/rocketmq/handover"
 	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/internal/test/sdktest"
 	"github.com/bluegreen-go/bluegreen/mq"
-	"github.com/bluegreen-go/bluegreen/mq/handover"
 	"github.com/bluegreen-go/bluegreen/mq/rmq"
 	"github.com/bluegreen-go/bluegreen/mq/rmq5"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -170,7 +171,7 @@ func (p *proxiedService) handover(opts ...handover.Option) *handover.Handover {
 }
 
 func (p *proxiedService) send(c sdk.Color, body string, properties ...string) {
-	doc, err := p.operator.Load(p.t.Context(), mq.DataID)
+	doc, err := p.operator.Load(p.t.Context(), catalog.Migrations)
 	mustSucceed(p.t, err)
 	h, err := mq.ParseHistory(doc)
 	mustSucceed(p.t, err)

@@ -15,10 +15,11 @@ import (
 	v2 "github.com/apache/rocketmq-clients/golang/v5/protocol/v2"
 
 	"github.com/bluegreen-go/bluegreen/integration/rocketmq"
-	"github.com/bluegreen-go/bluegreen/internal/pause"
 	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/internal/test/tracedteam"
+	"github.com/bluegreen-go/bluegreen/internal/wait/pause"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/mq/rmq5"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -92,7 +93,7 @@ func (c *comparison) startProcess() {
 		mustSucceed(t, err)
 		doc, err := c.history.Document()
 		mustSucceed(t, err)
-		source.Put(mq.DataID, doc)
+		source.Put(catalog.Migrations, doc)
 	}
 	c.client = newClient(t, sdk.Identity{Service: serviceName, Color: sdk.Green}, source)
 }

@@ -13,6 +13,7 @@ import (
 	v2 "github.com/apache/rocketmq-clients/golang/v5/protocol/v2"
 
 	"github.com/bluegreen-go/bluegreen/integration/rocketmq"
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/mq/rmq"
@@ -57,7 +58,7 @@ func testLaneFallsBackToBaseline(t *testing.T, s *rocketmq.Server) {
 	mustSucceed(t, err)
 	text, err := history.Document()
 	mustSucceed(t, err)
-	source.Put(mq.DataID, text)
+	source.Put(catalog.Migrations, text)
 
 	got := &deliveryLog{consumersByKey: map[string][]string{}}
 	_, both := s.Proxy()

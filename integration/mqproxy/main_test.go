@@ -10,10 +10,10 @@ import (
 	golang "github.com/apache/rocketmq-clients/golang/v5"
 	"github.com/apache/rocketmq-clients/golang/v5/credentials"
 
-	"github.com/bluegreen-go/bluegreen/devstack/rocketmq/conformance"
 	"github.com/bluegreen-go/bluegreen/integration/loopback"
 	"github.com/bluegreen-go/bluegreen/integration/rocketmq"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/rocketmqconformance"
 	"github.com/bluegreen-go/bluegreen/internal/test/sdktest"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/mq/rmq"
@@ -21,7 +21,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	conformance.SilenceClients()
+	rocketmqconformance.SilenceClients()
 	_ = os.Setenv(golang.CLIENT_LOG_ROOT, os.TempDir()) // otherwise the client writes its logs to /logs
 	golang.ResetLogger()
 	os.Exit(loopback.Shared(m, rocketmq.Prepare))

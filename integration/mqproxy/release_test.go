@@ -14,6 +14,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/integration/mqledger"
 	"github.com/bluegreen-go/bluegreen/integration/rocketmq"
 	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/mq/rmq5"
@@ -129,7 +130,7 @@ func newTestSubscriber(t *testing.T, s *rocketmq.Server) *testSubscriber {
 	mustSucceed(t, err)
 	text, err := history.Document()
 	mustSucceed(t, err)
-	w.ruleSource.Put(mq.DataID, text)
+	w.ruleSource.Put(catalog.Migrations, text)
 	w.startProcesses(s, ordersSubscription, w.newFlakyHandler)
 	return w
 }

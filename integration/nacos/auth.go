@@ -12,8 +12,8 @@ import (
 
 	"github.com/nacos-group/nacos-sdk-go/v2/common/constant"
 
-	"github.com/bluegreen-go/bluegreen/internal/pause"
 	"github.com/bluegreen-go/bluegreen/internal/test/login"
+	"github.com/bluegreen-go/bluegreen/internal/wait/pause"
 )
 
 // Admin is the user that WithLogin creates.

@@ -15,7 +15,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/integration/internal/javabundle"
 	"github.com/bluegreen-go/bluegreen/integration/internal/proc"
-	"github.com/bluegreen-go/bluegreen/internal/freeport"
+	"github.com/bluegreen-go/bluegreen/internal/system/freeport"
 )
 
 // MySQL is a running MySQL 8 with the schema of Nacos. See [Options.Database].

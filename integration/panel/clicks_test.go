@@ -8,9 +8,10 @@ import (
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
 
-	"github.com/bluegreen-go/bluegreen/control/plan"
-	"github.com/bluegreen-go/bluegreen/control/run"
-	"github.com/bluegreen-go/bluegreen/control/web"
+	"github.com/bluegreen-go/bluegreen/internal/control/panel"
+	"github.com/bluegreen-go/bluegreen/internal/control/plan"
+	"github.com/bluegreen-go/bluegreen/internal/control/release"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -22,7 +23,7 @@ const disabledGatesYAML = "gates: [{name: headroom, headroom: {off: true}}, {nam
 // deployNewVersion starts the new code of a colour, as an operator does when the page asks for it.
 func (e *testPanel) deployNewVersion(c sdk.Color) {
 	e.t.Helper()
-	if err := e.Deploy(e.t.Context(), run.Deployment{Services: serviceNames, Color: c}); err != nil {
+	if err := e.Deploy(e.t.Context(), record.Deployment{Services: serviceNames, Color: c}); err != nil {
 		e.t.Fatal(err)
 	}
 }
@@ -61,7 +62,7 @@ func (p *page) beginFirstRelease() {
 
 // TestFirstDrainOnNacos goes from an empty group of a real Nacos to the first drained colour.
 func TestFirstDrainOnNacos(t *testing.T) {
-	p := newNacosPanel(t, web.WithRuns()).openPage("/create")
+	p := newNacosPanel(t, panel.WithRuns()).openPage("/create")
 	p.awaitExpression("a service that only the registry knows", elementByTestID("service-ledger"))
 	p.beginFirstRelease()
 	p.awaitExpression("blue is drained and waits for its code", elementByTestID("next-promote")+`?.innerText.includes("deploy") && document.querySelector(".blue .certificate.drained")`)
@@ -74,9 +75,9 @@ func TestFirstDrainOnNacos(t *testing.T) {
 func TestFirstReleaseFromEmptyPanel(t *testing.T) {
 	var e *testPanel
 	if soak.On() {
-		e = newNacosPanel(t, web.WithRuns())
+		e = newNacosPanel(t, panel.WithRuns())
 	} else {
-		e = newMemoryPanel(t, web.WithRuns(run.WithPoll(20*time.Millisecond)))
+		e = newMemoryPanel(t, panel.WithRuns(release.WithPoll(20*time.Millisecond)))
 	}
 	p := e.openPage("/")
 	p.click("create")
@@ -90,7 +91,7 @@ func TestFirstReleaseFromEmptyPanel(t *testing.T) {
 			aborted = true
 			p.click("say-abort")
 			p.click("go")
-			p.awaitExpression("everything is on the old code", statusExpression(run.Aborted))
+			p.awaitExpression("everything is on the old code", statusExpression(record.Aborted))
 			seen = e.releaseRecord().Revision
 			p.click("say-retry")
 			p.click("go")

@@ -12,9 +12,9 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
 
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/sources"
-	"github.com/bluegreen-go/bluegreen/control/store"
-	"github.com/bluegreen-go/bluegreen/control/web"
 	realnacos "github.com/bluegreen-go/bluegreen/integration/nacos"
+	"github.com/bluegreen-go/bluegreen/internal/control/panel"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/internal/test/login"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -23,7 +23,7 @@ import (
 
 // newNacosPanel returns a panel on an empty group of the shared Nacos. The services report, and the
 // registry has the service ledger, which has no SDK.
-func newNacosPanel(t *testing.T, opts ...web.Option) *testPanel {
+func newNacosPanel(t *testing.T, opts ...panel.Option) *testPanel {
 	t.Helper()
 	t.Parallel()
 	cfg := nacos.Config{
@@ -52,7 +52,7 @@ func newNacosPanel(t *testing.T, opts ...web.Option) *testPanel {
 		}
 		closers = append(closers, n.Close)
 		return n, n.Reporter(), nil
-	}, append(opts, web.WithServices(records.Services), web.WithPoll(web.DefaultPoll))...)
+	}, append(opts, panel.WithServices(records.Services), panel.WithPoll(panel.DefaultPoll))...)
 	registerLedgerService(t, records)
 	eventually.True(t, "all processes report", func() bool {
 		reports, err := e.store.Agents(t.Context())

@@ -4,8 +4,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/bluegreen-go/bluegreen/control/run"
-	"github.com/bluegreen-go/bluegreen/control/web"
+	"github.com/bluegreen-go/bluegreen/internal/control/panel"
+	"github.com/bluegreen-go/bluegreen/internal/control/panel/auth"
+	"github.com/bluegreen-go/bluegreen/internal/control/release"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 )
 
 // signIn enters a token.
@@ -21,20 +23,20 @@ func (p *page) awaitLiveUpdates() {
 	p.awaitExpression("the page is live", `document.querySelector("#live:not(.lost):not(:empty)")`)
 }
 
-func newTokenOption(t *testing.T, name string, role web.Role) (web.Option, string) {
+func newTokenOption(t *testing.T, name string, role auth.Role) (panel.Option, string) {
 	t.Helper()
-	as, secret, err := web.NewToken(name, role)
+	as, secret, err := auth.NewToken(name, role)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return web.WithTokens(as), secret
+	return panel.WithTokens(as), secret
 }
 
 // TestTokenLoginAndViewerRole checks that a panel with tokens requires a login, and that viewers
 // see no buttons.
 func TestTokenLoginAndViewerRole(t *testing.T) {
-	ann, annSecret := newTokenOption(t, "ann", web.Operator)
-	bob, bobSecret := newTokenOption(t, "bob", web.Viewer)
+	ann, annSecret := newTokenOption(t, "ann", auth.Operator)
+	bob, bobSecret := newTokenOption(t, "bob", auth.Viewer)
 	e := newTestPanel(t, ann, bob)
 	e.startRelease(manualPlan)
 	p := e.openPage("/channels/checkout")
@@ -43,7 +45,7 @@ func TestTokenLoginAndViewerRole(t *testing.T) {
 	p.signIn("bgp_wrong")
 	p.awaitExpression("the token is refused", `document.querySelector('[data-testid="login"] [role="alert"]')`)
 	p.signIn(bobSecret)
-	p.awaitExpression("the page that was asked for", statusExpression(run.Waiting))
+	p.awaitExpression("the page that was asked for", statusExpression(record.Waiting))
 	if got := p.buttonIDs(); len(got) > 0 || p.elementText("user") != "bob" {
 		t.Errorf("%s has buttons %q", p.elementText("user"), got)
 	}
@@ -58,8 +60,8 @@ func TestTokenLoginAndViewerRole(t *testing.T) {
 // TestConcurrentOperatorInputIsRejected covers two operators who decide at the same time. The
 // second click must have no effect, and the page must show the decision of the first operator.
 func TestConcurrentOperatorInputIsRejected(t *testing.T) {
-	ann, annSecret := newTokenOption(t, "ann", web.Operator)
-	bob, bobSecret := newTokenOption(t, "bob", web.Operator)
+	ann, annSecret := newTokenOption(t, "ann", auth.Operator)
+	bob, bobSecret := newTokenOption(t, "bob", auth.Operator)
 	e := newTestPanel(t, ann, bob)
 	e.startRelease(manualPlan)
 	first, second := e.openPage("/channels/checkout"), e.openPage("/channels/checkout")
@@ -98,7 +100,7 @@ func TestPageReconnectsAfterRestart(t *testing.T) {
 	e.stopServer()
 	p.awaitExpression("the page says that it has lost the panel", `document.querySelector("#live.lost")`)
 	seen := e.releaseRecord().Revision
-	if _, err := run.NewRunner(e.store, run.WithAuthor("ann")).Submit(t.Context(), "checkout", run.Continue, "meanwhile"); err != nil {
+	if _, err := release.NewRunner(e.store, release.WithAuthor("ann")).Submit(t.Context(), "checkout", record.Continue, "meanwhile"); err != nil {
 		t.Fatal(err)
 	}
 	p.eval("window.same = true", nil)
@@ -115,7 +117,7 @@ func TestPageReconnectsAfterRestart(t *testing.T) {
 // TestRestartRequiresNewLogin restarts a panel with tokens, which loses its sessions. An open page must
 // lead to the login and then return to its previous path.
 func TestRestartRequiresNewLogin(t *testing.T) {
-	ann, secret := newTokenOption(t, "ann", web.Operator)
+	ann, secret := newTokenOption(t, "ann", auth.Operator)
 	e := newTestPanel(t, ann)
 	e.startRelease(manualPlan)
 	p := e.openPage("/channels/checkout")

@@ -15,8 +15,9 @@ import (
 	"github.com/chromedp/cdproto/emulation"
 	"github.com/chromedp/chromedp"
 
-	"github.com/bluegreen-go/bluegreen/control/view"
-	"github.com/bluegreen-go/bluegreen/control/web"
+	"github.com/bluegreen-go/bluegreen/internal/control/panel"
+	"github.com/bluegreen-go/bluegreen/internal/control/panel/state"
+	"github.com/bluegreen-go/bluegreen/internal/control/status"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
@@ -25,33 +26,33 @@ import (
 const screenshotDirEnv = "BLUEGREEN_SCREENSHOTS"
 
 // sampleDataOptions returns options with sample data for messages, jobs and calls.
-func sampleDataOptions() []web.Option {
-	return []web.Option{
-		web.WithMessages(func(context.Context) ([]web.Subscription, error) {
-			return []web.Subscription{
-				{Service: "order", Group: "order-paid", Topic: "payments", Channel: "checkout", State: web.Coloured, Blue: web.ConsumerGroup{Members: sdk.PerColor[int]{Blue: 2}}, Green: web.ConsumerGroup{Members: sdk.PerColor[int]{Green: 2}, Backlog: 1204}},
-				{Service: "ledger", Group: "ledger", Topic: "payments", State: web.Single, Base: web.ConsumerGroup{Neutral: 3, Strangers: 1}},
+func sampleDataOptions() []panel.Option {
+	return []panel.Option{
+		panel.WithMessages(func(context.Context) ([]state.Subscription, error) {
+			return []state.Subscription{
+				{Service: "order", Group: "order-paid", Topic: "payments", Channel: "checkout", State: state.SubscriptionColoured, Blue: state.ConsumerGroup{Members: sdk.PerColor[int]{Blue: 2}}, Green: state.ConsumerGroup{Members: sdk.PerColor[int]{Green: 2}, Backlog: 1204}},
+				{Service: "ledger", Group: "ledger", Topic: "payments", State: state.SubscriptionSingle, Base: state.ConsumerGroup{Neutral: 3, Strangers: 1}},
 			}, nil
 		}),
-		web.WithJobs(func(context.Context) ([]view.Job, error) {
-			return []view.Job{
-				{Service: "payment", Job: "settle", Schedule: "0 */5 * * * *", Colors: []view.JobColor{{Color: sdk.Green, Processes: 2, Runs: true}, {Color: sdk.Blue, Processes: 2}}, Items: []view.JobItem{{State: view.ItemRunning}, {}}},
+		panel.WithJobs(func(context.Context) ([]status.Job, error) {
+			return []status.Job{
+				{Service: "payment", Job: "settle", Schedule: "0 */5 * * * *", Colors: []status.JobColor{{Color: sdk.Green, Processes: 2, Runs: true}, {Color: sdk.Blue, Processes: 2}}, Items: []status.JobItem{{State: status.ItemRunning}, {}}},
 				{Service: "order", Job: "expire", Schedule: "@hourly", Nobody: []string{"ann holds it: stocktaking"}},
 			}, nil
 		}),
-		web.WithTraffic(func(context.Context) (web.Traffic, error) {
-			return web.Traffic{
-				Crossings: []web.Crossing{{Channel: "checkout", Reason: sdk.Corrected, Count: 3}},
-				Edges: []web.Edge{
+		panel.WithTraffic(func(context.Context) (state.Traffic, error) {
+			return state.Traffic{
+				Crossings: []state.Crossing{{Channel: "checkout", Reason: sdk.Corrected, Count: 3}},
+				Edges: []state.Edge{
 					{From: "gateway", To: "order", Calls: sdk.PerColor[int64]{Blue: 10, Green: 90}}, {From: "order", To: "payment", Calls: sdk.PerColor[int64]{Blue: 10, Green: 90}, Crossed: 3},
 					{From: "payment", To: "ledger", Neutral: 100},
 				},
 			}, nil
 		}),
-		web.WithExplain(func(_ context.Context, q view.Question) ([]view.Explanation, error) {
-			return []view.Explanation{{
-				Caller: view.Caller{Service: "order", Color: sdk.Blue}, Service: cmp.Or(q.To, "payment"), Instances: []view.Instance{{Address: "10.0.0.7:20000", Color: sdk.Blue}},
-				Decision: view.Decision{Channel: "checkout", Color: sdk.Blue, From: sdk.Blue},
+		panel.WithExplain(func(_ context.Context, q status.Question) ([]status.Explanation, error) {
+			return []status.Explanation{{
+				Caller: status.Caller{Service: "order", Color: sdk.Blue}, Service: cmp.Or(q.To, "payment"), Instances: []status.Instance{{Address: "10.0.0.7:20000", Color: sdk.Blue}},
+				Decision: status.Decision{Channel: "checkout", Color: sdk.Blue, From: sdk.Blue},
 			}}, nil
 		}),
 	}
@@ -204,7 +205,7 @@ func TestCSPViolationsAreDetected(t *testing.T) {
 // lastUndoableRevision returns the last revision with rules that differ from the current ones.
 func (e *testPanel) lastUndoableRevision() int64 {
 	e.t.Helper()
-	all, err := view.History(e.t.Context(), e.store, "checkout")
+	all, err := status.History(e.t.Context(), e.store, "checkout")
 	if err != nil {
 		e.t.Fatal(err)
 	}

@@ -12,9 +12,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/control/run"
-	"github.com/bluegreen-go/bluegreen/control/store"
-	"github.com/bluegreen-go/bluegreen/control/web"
+	"github.com/bluegreen-go/bluegreen/internal/control/panel"
+	"github.com/bluegreen-go/bluegreen/internal/control/release"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -40,9 +41,9 @@ type testPanel struct {
 	t              *testing.T
 	connectBackend backendConnector
 	store          *store.Store
-	options        []web.Option
+	options        []panel.Option
 	address        string
-	panel          *web.Panel
+	panel          *panel.Panel
 	server         *http.Server
 	serveErr       chan error
 
@@ -55,7 +56,7 @@ type testPanel struct {
 type backendConnector func() (sdk.Source, sdk.Reporter, error)
 
 // newTestPanel returns a panel with a backend in memory and the channel checkout.
-func newTestPanel(t *testing.T, opts ...web.Option) *testPanel {
+func newTestPanel(t *testing.T, opts ...panel.Option) *testPanel {
 	t.Helper()
 	e := newMemoryPanel(t, opts...)
 	if _, err := e.store.Create(t.Context(), "checkout", serviceNames); err != nil {
@@ -65,7 +66,7 @@ func newTestPanel(t *testing.T, opts ...web.Option) *testPanel {
 }
 
 // newMemoryPanel returns a panel with an empty backend in memory.
-func newMemoryPanel(t *testing.T, opts ...web.Option) *testPanel {
+func newMemoryPanel(t *testing.T, opts ...panel.Option) *testPanel {
 	t.Helper()
 	t.Parallel()
 	memory := store.NewMemory()
@@ -73,10 +74,10 @@ func newMemoryPanel(t *testing.T, opts ...web.Option) *testPanel {
 }
 
 // newEmptyPanel returns a panel without channels. The services are running.
-func newEmptyPanel(t *testing.T, s *store.Store, connect backendConnector, opts ...web.Option) *testPanel {
+func newEmptyPanel(t *testing.T, s *store.Store, connect backendConnector, opts ...panel.Option) *testPanel {
 	t.Helper()
 	e := &testPanel{t: t, connectBackend: connect, clients: map[string]*sdk.Client{}}
-	e.options = append([]web.Option{web.WithoutLogin(), web.WithPoll(50 * time.Millisecond), web.WithLogger(slog.New(slog.DiscardHandler))}, opts...)
+	e.options = append([]panel.Option{panel.WithoutLogin(), panel.WithPoll(50 * time.Millisecond), panel.WithLogger(slog.New(slog.DiscardHandler))}, opts...)
 	e.store = s.With(store.WithAuthor("ann"), store.WithSettle(0), store.WithQuiet(0))
 	t.Cleanup(func() {
 		for _, c := range e.clients {
@@ -104,7 +105,7 @@ func (e *testPanel) startServer(address string) {
 	if err != nil {
 		e.t.Fatal(err)
 	}
-	if e.panel, err = web.New(e.store, e.options...); err != nil {
+	if e.panel, err = panel.New(e.store, e.options...); err != nil {
 		e.t.Fatal(err)
 	}
 	e.address = "http://" + l.Addr().String()
@@ -138,8 +139,8 @@ func (e *testPanel) startProcess(service string, c sdk.Color, version string) er
 	return err
 }
 
-// Deploy implements [run.Deployer]. It stops the processes and starts new ones.
-func (e *testPanel) Deploy(ctx context.Context, d run.Deployment) error {
+// Deploy implements [steps.Deployer]. It stops the processes and starts new ones.
+func (e *testPanel) Deploy(ctx context.Context, d record.Deployment) error {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	version := "v2"
@@ -160,7 +161,7 @@ func (e *testPanel) Deploy(ctx context.Context, d run.Deployment) error {
 // startRelease starts a release by a plan and runs it until the test ends.
 func (e *testPanel) startRelease(plan string) {
 	e.t.Helper()
-	r := run.NewRunner(e.store, run.WithAuthor("ann"), run.WithDeployer(e), run.WithPoll(20*time.Millisecond))
+	r := release.NewRunner(e.store, release.WithAuthor("ann"), release.WithDeployer(e), release.WithPoll(20*time.Millisecond))
 	if _, err := r.Begin(e.t.Context(), plan); err != nil {
 		e.t.Fatal(err)
 	}
@@ -179,9 +180,9 @@ func (e *testPanel) startRelease(plan string) {
 }
 
 // releaseRecord returns the current state of the release.
-func (e *testPanel) releaseRecord() *run.Record {
+func (e *testPanel) releaseRecord() *record.Record {
 	e.t.Helper()
-	rec, err := run.NewRunner(e.store).Get(e.t.Context(), "checkout")
+	rec, err := release.NewRunner(e.store).Get(e.t.Context(), "checkout")
 	if err != nil {
 		e.t.Fatal(err)
 	}
@@ -190,7 +191,7 @@ func (e *testPanel) releaseRecord() *run.Record {
 
 // expectedButtons returns the inputs that an operator may currently give to the release, as names
 // of buttons.
-func expectedButtons(rec *run.Record) (all []string) {
+func expectedButtons(rec *record.Record) (all []string) {
 	for _, in := range rec.Legal() {
 		all = append(all, "say-"+string(in))
 	}

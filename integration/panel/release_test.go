@@ -8,12 +8,12 @@ import (
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
 
-	"github.com/bluegreen-go/bluegreen/control/run"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 // statusExpression returns an expression that is true if the page shows the release in a status.
-func statusExpression(s run.Status) string {
+func statusExpression(s record.Status) string {
 	return fmt.Sprintf(`document.querySelector("#now.%s")`, s)
 }
 
@@ -21,9 +21,9 @@ func statusExpression(s run.Status) string {
 // seen, or is over.
 func (p *page) awaitOperatorPromptOrEnd(seen int64) (over bool) {
 	p.t.Helper()
-	p.awaitExpression(fmt.Sprintf("the release waits after revision %d, or is over", seen), statusExpression(run.Completed)+" || "+statusExpression(run.Waiting)+
+	p.awaitExpression(fmt.Sprintf("the release waits after revision %d, or is over", seen), statusExpression(record.Completed)+" || "+statusExpression(record.Waiting)+
 		fmt.Sprintf(` && Number(new URL(%s.href).searchParams.get("at")) > %d`, elementByTestID("say-promote"), seen))
-	p.eval("Boolean("+statusExpression(run.Completed)+")", &over)
+	p.eval("Boolean("+statusExpression(record.Completed)+")", &over)
 	return over
 }
 
@@ -74,7 +74,7 @@ func TestAbortAndGiveUpNeedConfirmation(t *testing.T) {
 	p.click("say-abort")
 	p.awaitExpression("the keyboard is on the button", `document.activeElement === `+elementByTestID("go"))
 	p.click("go")
-	p.awaitExpression("everything is on the old code", statusExpression(run.Aborted))
+	p.awaitExpression("everything is on the old code", statusExpression(record.Aborted))
 	if got, want := p.buttonIDs(), expectedButtons(e.releaseRecord()); !slices.Equal(got, want) {
 		t.Errorf("buttons %q, legal %q", got, want)
 	}
@@ -84,7 +84,7 @@ func TestAbortAndGiveUpNeedConfirmation(t *testing.T) {
 	p.allowError("status of 422")
 	p.click("go")
 	p.awaitExpression("the page says that it was another word", `document.getElementById("wrong")`)
-	if rec := e.releaseRecord(); rec.State.Status != run.Aborted {
+	if rec := e.releaseRecord(); rec.State.Status != record.Aborted {
 		t.Errorf("given up without its confirmation: %s", rec.State.Status)
 	}
 	p.fillField("confirm", "checkout")
@@ -133,7 +133,7 @@ func TestKeyboardNavigation(t *testing.T) {
 	p.tabToElement("go")
 	p.runActions(chromedp.KeyEvent(kb.Enter))
 	p.awaitOperatorPromptOrEnd(seen)
-	if got := p.elementText("log"); !slices.ContainsFunc(e.releaseRecord().Log, func(c run.Change) bool { return c.Why == "by keyboard" }) {
+	if got := p.elementText("log"); !slices.ContainsFunc(e.releaseRecord().Log, func(c record.Change) bool { return c.Why == "by keyboard" }) {
 		t.Errorf("the reason is lost\n%s", got)
 	}
 }

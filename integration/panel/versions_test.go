@@ -5,8 +5,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/bluegreen-go/bluegreen/control/run"
-	"github.com/bluegreen-go/bluegreen/control/web"
+	"github.com/bluegreen-go/bluegreen/internal/control/panel"
+	"github.com/bluegreen-go/bluegreen/internal/control/panel/auth"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 )
 
@@ -21,7 +22,7 @@ gates: [{name: health, health: {off: true}}, {name: headroom, headroom: {off: tr
 `
 
 func TestChannelAdminReleasesOtherVersions(t *testing.T) {
-	grant, err := web.ParseGrant("admin:checkout")
+	grant, err := auth.ParseGrant("admin:checkout")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -29,9 +30,9 @@ func TestChannelAdminReleasesOtherVersions(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	e := newTestPanel(t, web.WithTokens(token))
+	e := newTestPanel(t, panel.WithTokens(token))
 	e.startRelease(scriptedPlan)
-	eventually.True(t, "the first release to complete", func() bool { return e.releaseRecord().State.Status == run.Completed })
+	eventually.True(t, "the first release to complete", func() bool { return e.releaseRecord().State.Status == record.Completed })
 	p := e.openPage("/channels/checkout/begin")
 	p.signIn(secret)
 	p.awaitExpression("the rows", elementByTestID("version-rows"))

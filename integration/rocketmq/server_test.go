@@ -18,15 +18,15 @@ import (
 	"github.com/apache/rocketmq-client-go/v2/primitive"
 	"github.com/apache/rocketmq-client-go/v2/producer"
 
-	"github.com/bluegreen-go/bluegreen/devstack/rocketmq/conformance"
 	"github.com/bluegreen-go/bluegreen/integration/loopback"
 	"github.com/bluegreen-go/bluegreen/integration/rocketmq"
 	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/rocketmqconformance"
 )
 
 func TestMain(m *testing.M) {
-	conformance.SilenceClients()
+	rocketmqconformance.SilenceClients()
 	os.Exit(loopback.Shared(m, rocketmq.Prepare))
 }
 

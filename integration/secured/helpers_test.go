@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/internal/test/tempdir"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -73,7 +74,7 @@ func publishRules(t *testing.T, n *sdknacos.Nacos, ch *sdk.Channel) {
 		t.Fatalf("self test: %v", err)
 	}
 	replaceDocument(ctx, t, n, sdk.ChannelDataID(ch.Name), ch)
-	replaceDocument(ctx, t, n, sdk.IndexDataID, ix)
+	replaceDocument(ctx, t, n, catalog.Index, ix)
 }
 
 // replaceDocument replaces a document.

@@ -16,6 +16,7 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/v2/common/constant"
 
 	"github.com/bluegreen-go/bluegreen/integration/nacos"
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 	"github.com/bluegreen-go/bluegreen/internal/test/tlstest"
@@ -139,7 +140,7 @@ func testWrongPassword(t *testing.T, w *securedServer) {
 func testMissingUser(t *testing.T, w *securedServer) {
 	cfg := w.adminConfig
 	cfg.Username, cfg.Password = "", ""
-	_, err := openNacos(t, cfg).Load(t.Context(), sdk.IndexDataID)
+	_, err := openNacos(t, cfg).Load(t.Context(), catalog.Index)
 	if err == nil || !strings.Contains(err.Error(), "check user exist or password is right") || !strings.Contains(err.Error(), w.server.Addr()) {
 		t.Fatalf("Load: error %v, want what the server says, and the address", err)
 	}
@@ -250,7 +251,7 @@ func fetchAccessToken(t *testing.T, w *securedServer) string {
 // readIndexStatusCode reads the index over HTTP and returns the status code.
 func readIndexStatusCode(t *testing.T, w *securedServer, token string) int {
 	t.Helper()
-	v := url.Values{"dataId": {sdk.IndexDataID}, "groupName": {sdk.Group}, "namespaceId": {"public"}, "accessToken": {token}}
+	v := url.Values{"dataId": {catalog.Index}, "groupName": {sdk.Group}, "namespaceId": {"public"}, "accessToken": {token}}
 	res, err := http.Get("http://" + w.server.Addr() + "/nacos/v3/client/cs/config?" + v.Encode())
 	if err != nil {
 		t.Fatal(err)

@@ -15,7 +15,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/bluegreen-go/bluegreen/internal/freeport"
+	"github.com/bluegreen-go/bluegreen/internal/system/freeport"
 )
 
 // platformEnv contains the URL at which the deployment script asks the test to restart a colour.

@@ -10,9 +10,11 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/integration/internal/proc"
 	"github.com/bluegreen-go/bluegreen/integration/javacaller"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/control/store/documents"
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/internal/test/rulestest"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -38,9 +40,9 @@ func watchRelease(t *testing.T, addr string) *releaseLog {
 			t.Fatal(err)
 		}
 	}
-	watch(store.HistoryPrefix+channelName, l.onHistory)
+	watch(catalog.History+channelName, l.onHistory)
 	for _, color := range sdk.Colors {
-		watch(store.CertificatePrefix+channelName+"."+color.String(), func(text string) { l.onCertificate(color, text) })
+		watch(catalog.Certificate+channelName+"."+color.String(), func(text string) { l.onCertificate(color, text) })
 	}
 	return l
 }
@@ -48,7 +50,7 @@ func watchRelease(t *testing.T, addr string) *releaseLog {
 // onHistory processes the channel's history.
 func (l *releaseLog) onHistory(text string) {
 	var history struct {
-		Entries []store.Entry `yaml:"entries"`
+		Entries []documents.Entry `yaml:"entries"`
 	}
 	if err := yaml.Unmarshal([]byte(text), &history); err != nil {
 		return // checkJavaCalls will detect the missing entries

@@ -14,11 +14,11 @@ import (
 
 	"github.com/nacos-group/nacos-sdk-go/v2/common/constant"
 
-	"github.com/bluegreen-go/bluegreen/devstack/conformance"
 	"github.com/bluegreen-go/bluegreen/integration/loopback"
 	"github.com/bluegreen-go/bluegreen/integration/nacos"
-	"github.com/bluegreen-go/bluegreen/internal/pause"
 	"github.com/bluegreen-go/bluegreen/internal/test/journey"
+	"github.com/bluegreen-go/bluegreen/internal/test/nacosconformance"
+	"github.com/bluegreen-go/bluegreen/internal/wait/pause"
 )
 
 func TestMain(m *testing.M) { os.Exit(loopback.Main(m, nacos.Prepare)) }
@@ -29,10 +29,10 @@ func TestThrottledNacos(t *testing.T) {
 		Properties: map[string]string{"nacos.core.auth.caching.enabled": "false"}, // so that new roles apply at once
 	}.WithLogin(5*time.Hour))
 	server := *constant.NewServerConfig(s.Host(), uint64(s.Port()))
-	t.Run("refusals", func(t *testing.T) { conformance.RunRefusals(t, server, nacos.Admin, nacos.AdminPassword) })
+	t.Run("refusals", func(t *testing.T) { nacosconformance.RunRefusals(t, server, nacos.Admin, nacos.AdminPassword) })
 	t.Run("slow logins", func(t *testing.T) {
 		const delay = 2500 * time.Millisecond
-		conformance.RunSlowLogins(t, delayLogins(t, s, delay), nacos.Admin, nacos.AdminPassword, delay)
+		nacosconformance.RunSlowLogins(t, delayLogins(t, s, delay), nacos.Admin, nacos.AdminPassword, delay)
 	})
 	logins := &journey.Logins{GrantRole: s.GrantRole, Password: nacos.UserPassword}
 	journey.RunWithLogins(t, journey.Servers{Nacos: s.Addr()}, logins, []journey.Row{journey.ThrottledRow()})

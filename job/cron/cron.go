@@ -1,8 +1,6 @@
 // Package cron is for services: it runs timed jobs of a service that has several processes. At each
 // trigger time, one of the processes runs the job. Processes of a drained colour do not run it.
 //
-// This package is stable: it stays compatible, and still gets new features.
-//
 //	err := cron.Add(app, "reprice", "*/10 * * * *", reprice)
 //
 // [AddShards] divides a job into shards, which the processes share. At each trigger time, each shard runs once:
@@ -20,7 +18,7 @@ import (
 
 	"go.opentelemetry.io/otel/metric"
 
-	"github.com/bluegreen-go/bluegreen/internal/meters"
+	"github.com/bluegreen-go/bluegreen/internal/process/meters"
 	"github.com/bluegreen-go/bluegreen/job"
 	jobnacos "github.com/bluegreen-go/bluegreen/job/nacos"
 	"github.com/bluegreen-go/bluegreen/sdk"

@@ -2,8 +2,6 @@
 // [Coordinator] is the [job.Coordinator] for services that have more than one process. Package job/cron
 // sets it up, so only a program that calls [job.New] needs this package.
 //
-// This package is stable: it stays compatible, and still gets new features.
-//
 // Claims are configurations in a separate group, [Group]. Every service needs write access to it.
 // Services do not need write access to the group of the rules, which controls production traffic.
 // The members of a job are ephemeral instances of a Nacos service in the same group: one service

@@ -14,6 +14,7 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
 
 	"github.com/bluegreen-go/bluegreen/devstack"
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/job"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -31,7 +32,7 @@ func TestServerWithoutCompareAndSet(t *testing.T) {
 	srv := devstack.RunT(t)
 	srv.Control("ConfigPublishRequest", func(devstack.Request) (bool, error) { return true, nil })
 	// The self-test of compare-and-set needs an existing document.
-	if err := srv.Publish(Group, nacos.SelfTestDataID, "x"); err != nil {
+	if err := srv.Publish(Group, catalog.SelfTest, "x"); err != nil {
 		t.Fatal(err)
 	}
 	err := open(t, testConfig(t, srv)).Publish(testContext(t), "claim", "mine", "")

@@ -10,6 +10,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/devstack"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/internal/test/coordtest"
 	"github.com/bluegreen-go/bluegreen/job"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -58,7 +59,7 @@ func TestWritesNothingToRulesGroup(t *testing.T) {
 	if got, _ := srv.Config(Group, "claim"); got != "mine" {
 		t.Errorf("claim in %s = %q", Group, got)
 	}
-	for _, id := range []string{"claim", nacos.SelfTestDataID} {
+	for _, id := range []string{"claim", catalog.SelfTest} {
 		if _, there := srv.Config(sdk.Group, id); there {
 			t.Errorf("%s is in %s", id, sdk.Group)
 		}

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/nacos/attempt"
-	"github.com/bluegreen-go/bluegreen/internal/pause"
+	"github.com/bluegreen-go/bluegreen/internal/wait/pause"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 )
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/apache/rocketmq-client-go/v2/primitive"
 
+	"github.com/bluegreen-go/bluegreen/internal/report/inventory"
 	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/mq/internal/provision"
@@ -120,6 +121,6 @@ func (d *Driver) CopySettings(ctx context.Context, subs ...mq.Subscription) erro
 }
 
 // RepairGroups implements [mq.GroupRepairer], with the connections and the rights of the consumer.
-func (d *Driver) RepairGroups(ctx context.Context, groups []string, mustReread bool) []mq.MissingGroup {
+func (d *Driver) RepairGroups(ctx context.Context, groups []string, mustReread bool) []inventory.MissingGroup {
 	return d.repairer.Repair(ctx, d.Topics(), groups, mustReread)
 }

@@ -5,7 +5,7 @@ import (
 	"os"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/kept"
+	"github.com/bluegreen-go/bluegreen/internal/rules/kept"
 	"github.com/bluegreen-go/bluegreen/mq/rmq/internal/pullloop"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )

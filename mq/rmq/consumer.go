@@ -11,7 +11,7 @@ import (
 	"github.com/apache/rocketmq-client-go/v2/primitive"
 	"go.opentelemetry.io/otel/metric"
 
-	"github.com/bluegreen-go/bluegreen/internal/meters"
+	"github.com/bluegreen-go/bluegreen/internal/process/meters"
 	"github.com/bluegreen-go/bluegreen/mq"
 )
 

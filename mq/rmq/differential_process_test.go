@@ -15,9 +15,10 @@ import (
 	"github.com/apache/rocketmq-client-go/v2/primitive"
 
 	"github.com/bluegreen-go/bluegreen/devstack/rocketmq"
-	"github.com/bluegreen-go/bluegreen/internal/pause"
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/internal/test/soak"
+	"github.com/bluegreen-go/bluegreen/internal/wait/pause"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/mq/rmq"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -56,7 +57,7 @@ func (r *scenarioRun) newProcess() scenarioProcess {
 	source, err := sdk.NewMemorySource(r.channel)
 	must(r.t, err)
 	if r.owner != sdk.Neutral {
-		source.Put(mq.DataID, historyWithOneEpoch)
+		source.Put(catalog.Migrations, historyWithOneEpoch)
 	}
 	return scenarioProcess{app: app{newTracerWithSource(r.t, sdk.Identity{Service: "stock", Color: sdk.Green}, source)}}
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/apache/rocketmq-client-go/v2/primitive"
 	"pgregory.net/rapid"
 
-	"github.com/bluegreen-go/bluegreen/internal/portion"
+	"github.com/bluegreen-go/bluegreen/internal/rules/portion"
 	"github.com/bluegreen-go/bluegreen/internal/test/property"
 	"github.com/bluegreen-go/bluegreen/mq/internal/clientid"
 	"github.com/bluegreen-go/bluegreen/sdk"

@@ -1,8 +1,6 @@
 // Package rmq is for services: it carries the decisions of requests in Apache RocketMQ messages. It
 // works with github.com/apache/rocketmq-client-go/v2.
 //
-// This package is stable: it stays compatible, and still gets new features.
-//
 // Wrap each producer of the process once, and create consumers with [NewPushConsumer]. app is the
 // result of bluegreen.Start:
 //

@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/bluegreen-go/bluegreen/internal/rocketmq/handover"
 	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
 	"github.com/bluegreen-go/bluegreen/mq"
-	"github.com/bluegreen-go/bluegreen/mq/handover"
 	"github.com/bluegreen-go/bluegreen/mq/internal/clientid"
 	"github.com/bluegreen-go/bluegreen/mq/internal/selector"
 	"github.com/bluegreen-go/bluegreen/sdk"

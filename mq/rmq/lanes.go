@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/bluegreen-go/bluegreen/internal/rocketmq/handover"
 	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
 	"github.com/bluegreen-go/bluegreen/mq"
-	"github.com/bluegreen-go/bluegreen/mq/handover"
 )
 
 // PrepareLane implements [handover.Broker]. The base group need not exist: a lane can have

@@ -14,6 +14,7 @@ import (
 	"github.com/apache/rocketmq-client-go/v2/primitive"
 
 	"github.com/bluegreen-go/bluegreen/devstack/rocketmq"
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/mq/rmq"
@@ -129,7 +130,7 @@ func testLaneProcessHandlesLaneMessages(t *testing.T, k memberKind) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	putDocument(t, source, mq.DataID, open)
+	putDocument(t, source, catalog.Migrations, open)
 	w := &laneCluster{t: t, kind: k, broker: s, source: source, handlersByBody: map[string][]string{}}
 	lane := w.start(sdk.Identity{Lane: "f-1"})
 	w.awaitMembers("the lane's process runs its group", 1, 0)
@@ -155,13 +156,13 @@ func testLaneProcessHandlesLaneMessages(t *testing.T, k memberKind) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	putDocument(t, source, mq.DataID, closed)
+	putDocument(t, source, catalog.Migrations, closed)
 	w.sendBatch(p, "late", "@f-1#7~a:b:17", open, "f-1", laneGroup, "f-1")
 	retired, err := closed.RetireLane("stock", "f-1")
 	if err != nil {
 		t.Fatal(err)
 	}
-	putDocument(t, source, mq.DataID, retired)
+	putDocument(t, source, catalog.Migrations, retired)
 	w.awaitMembers("nobody runs it", 0, 0)
 	if g, err := admin.LookLane(t.Context(), "f-1", stockOrders); err != nil || g.Waiting() != 0 {
 		t.Errorf("%d messages wait, %v", g.Waiting(), err)

@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 
-	"github.com/bluegreen-go/bluegreen/internal/progress"
+	"github.com/bluegreen-go/bluegreen/internal/report/progress"
 	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
 )
 

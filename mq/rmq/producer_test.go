@@ -11,6 +11,7 @@ import (
 	"github.com/apache/rocketmq-client-go/v2"
 	"github.com/apache/rocketmq-client-go/v2/primitive"
 
+	"github.com/bluegreen-go/bluegreen/internal/rules/condition"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/mq/rmq"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -241,7 +242,7 @@ func TestProducerInChannelUsesItsOwnColour(t *testing.T) {
 func TestNewRequestIsDecidedByAttributes(t *testing.T) {
 	ch := channel("a", 1, "stock")
 	ch.Requires = []string{"entry-rules"}
-	ch.Entry = []sdk.EntryRule{{Name: "beta", Color: sdk.Blue, When: []sdk.Condition{{Attribute: "order", In: []string{"4711"}}}}}
+	ch.Entry = []sdk.EntryRule{{Name: "beta", Color: sdk.Blue, When: []condition.Condition{{Attribute: "order", In: []string{"4711"}}}}}
 	attributes := rmq.WithAttributes(func(msg *primitive.Message) sdk.Attributes {
 		return func(name string) (string, bool) {
 			v := msg.GetProperty(name)

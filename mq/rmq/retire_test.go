@@ -12,14 +12,15 @@ import (
 	"github.com/apache/rocketmq-client-go/v2/consumer"
 	"github.com/apache/rocketmq-client-go/v2/primitive"
 
-	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/devstack/rocketmq"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/rocketmq/handover"
 	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/internal/test/sdktest"
 	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 	"github.com/bluegreen-go/bluegreen/mq"
-	"github.com/bluegreen-go/bluegreen/mq/handover"
 	"github.com/bluegreen-go/bluegreen/mq/rmq"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/tracing"
@@ -94,7 +95,7 @@ func (f *testService) migrate() {
 
 func (f *testService) history() *mq.History {
 	f.t.Helper()
-	doc, err := f.memory.Load(f.t.Context(), mq.DataID)
+	doc, err := f.memory.Load(f.t.Context(), catalog.Migrations)
 	must(f.t, err)
 	return history(f.t, doc)
 }
@@ -140,7 +141,7 @@ func TestRetireWaitsForBroker(t *testing.T) {
 			old.Brokers = nil // as an earlier release writes it
 			doc, err := old.Document()
 			must(t, err)
-			f.memory.Put(mq.DataID, doc)
+			f.memory.Put(catalog.Migrations, doc)
 			f.server.Brokers()[1].Down(true)
 		},
 	} {

@@ -10,6 +10,7 @@ import (
 	"github.com/apache/rocketmq-client-go/v2/primitive"
 
 	"github.com/bluegreen-go/bluegreen/devstack/rocketmq"
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/mq/rmq"
@@ -32,7 +33,7 @@ func newMigratedSource(t *testing.T, ch *sdk.Channel) (*sdk.MemorySource, *mq.Hi
 	if err != nil {
 		t.Fatal(err)
 	}
-	putDocument(t, source, mq.DataID, history)
+	putDocument(t, source, catalog.Migrations, history)
 	return source, history
 }
 

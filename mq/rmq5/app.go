@@ -10,7 +10,7 @@ import (
 	v2 "github.com/apache/rocketmq-clients/golang/v5/protocol/v2"
 	"go.opentelemetry.io/otel/metric"
 
-	"github.com/bluegreen-go/bluegreen/internal/meters"
+	"github.com/bluegreen-go/bluegreen/internal/process/meters"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/tracing"
 )

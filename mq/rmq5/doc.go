@@ -2,8 +2,6 @@
 // over the gRPC protocol of RocketMQ 5 proxies. Producers are those of
 // github.com/apache/rocketmq-clients/golang/v5. Consumers are implemented in this package.
 //
-// This package is young: it stays compatible and still gets new features, but is less proven than the stable ones.
-//
 //	orders := rmq5.Producer(app, producer) // app is the result of bluegreen.Start
 //
 //	consumer, err := rmq5.NewPushConsumer(app, rmq5.Config{Group: "stock", Endpoint: "127.0.0.1:8081", Remoting: "127.0.0.1:8080"})

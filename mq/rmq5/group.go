@@ -9,6 +9,7 @@ import (
 	golang "github.com/apache/rocketmq-clients/golang/v5"
 	v2 "github.com/apache/rocketmq-clients/golang/v5/protocol/v2"
 
+	"github.com/bluegreen-go/bluegreen/internal/report/inventory"
 	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/mq/internal/clientid"
@@ -137,7 +138,7 @@ func (d *Driver) CopySettings(ctx context.Context, subs ...mq.Subscription) erro
 }
 
 // RepairGroups implements [mq.GroupRepairer]. Without [Config.NameServers], it only finds the missing groups.
-func (d *Driver) RepairGroups(ctx context.Context, groups []string, mustReread bool) []mq.MissingGroup {
+func (d *Driver) RepairGroups(ctx context.Context, groups []string, mustReread bool) []inventory.MissingGroup {
 	return d.repairer.Repair(ctx, d.topics(), groups, mustReread)
 }
 

@@ -3,7 +3,7 @@ package rmq5
 import (
 	"context"
 
-	"github.com/bluegreen-go/bluegreen/internal/progress"
+	"github.com/bluegreen-go/bluegreen/internal/report/progress"
 	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
 )
 

@@ -1,8 +1,6 @@
 // Package pick is for services: it provides discovery for calls that do not go through dubbo-go. It
 // watches a service in Nacos, and picks an instance of the decided colour for each call.
 //
-// This package is stable: it stays compatible, and still gets new features.
-//
 // Most services use bghttp.Transport or bggrpc.NewClient instead. This package is for another Nacos or protocol.
 //
 // HTTP callers use [Service.Transport], with the name of the service as the host in the URL. Other

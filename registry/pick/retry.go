@@ -4,8 +4,8 @@ import (
 	"context"
 	"net/http"
 
-	"github.com/bluegreen-go/bluegreen/internal/attemptbody"
-	"github.com/bluegreen-go/bluegreen/internal/outcome"
+	"github.com/bluegreen-go/bluegreen/internal/report/outcome"
+	"github.com/bluegreen-go/bluegreen/internal/request/attemptbody"
 	"github.com/bluegreen-go/bluegreen/registry"
 	"github.com/bluegreen-go/bluegreen/tracing"
 )

@@ -12,11 +12,11 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
 	"github.com/nacos-group/nacos-sdk-go/v2/vo"
 
-	"github.com/bluegreen-go/bluegreen/internal/inventory"
-	"github.com/bluegreen-go/bluegreen/internal/recordname"
+	"github.com/bluegreen-go/bluegreen/internal/registry/recordname"
+	"github.com/bluegreen-go/bluegreen/internal/registry/route"
+	"github.com/bluegreen-go/bluegreen/internal/registry/route/view"
+	"github.com/bluegreen-go/bluegreen/internal/report/inventory"
 	"github.com/bluegreen-go/bluegreen/registry"
-	"github.com/bluegreen-go/bluegreen/registry/route"
-	"github.com/bluegreen-go/bluegreen/registry/route/view"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/tracing"
 )

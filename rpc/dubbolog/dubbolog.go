@@ -1,8 +1,6 @@
 // Package dubbolog is for services: it forwards dubbo-go's log to slog. It is a logger driver of
 // dubbo-go, because dubbo-go creates a new logger, with the configured driver, whenever it loads a
 // file or an instance.
-//
-// This package is stable: it stays compatible, and still gets new features.
 package dubbolog
 
 import (

@@ -2,8 +2,6 @@
 // configuration file. Programs that start dubbo-go with dubbo.Load do not have to configure them
 // twice.
 //
-// This package is stable: it stays compatible, and still gets new features.
-//
 // The package does not see settings that a configuration center adds. [rpc.Installed.Verify]
 // reports the difference.
 package dubboyaml

@@ -1,7 +1,5 @@
 // Package health is for services: it serves the SDK state of a process over HTTP:
 //
-// This package is stable: it stays compatible, and still gets new features.
-//
 //	/healthz  200 as long as the process answers
 //	/readyz   200 while the process can work (see [Ready]), otherwise 503
 //	/state    the current [State] as JSON

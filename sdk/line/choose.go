@@ -1,8 +1,8 @@
 package line
 
 import (
+	"github.com/bluegreen-go/bluegreen/internal/rules/condition"
 	"github.com/bluegreen-go/bluegreen/sdk"
-	"github.com/bluegreen-go/bluegreen/sdk/condition"
 )
 
 // Chooser selects the sets for new units of a line. It is immutable; its methods may be called

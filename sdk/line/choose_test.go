@@ -8,9 +8,9 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/bluegreen-go/bluegreen/internal/rules/condition"
 	"github.com/bluegreen-go/bluegreen/internal/test/property"
 	"github.com/bluegreen-go/bluegreen/sdk"
-	"github.com/bluegreen-go/bluegreen/sdk/condition"
 )
 
 // attributesFromPairs returns the attributes of a unit, given as pairs of name and value.
@@ -32,8 +32,8 @@ func choose(l *Line, attributes ...string) Choice {
 func TestChoose(t *testing.T) {
 	rules := func(l *Line) {
 		l.Gray.Entry = []Rule{
-			{Name: "own", When: []sdk.Condition{{Attribute: "tenant", In: []string{"own"}}}, Take: Current},
-			{Name: "bank", When: []sdk.Condition{{Attribute: "tenant", In: []string{"bank"}}}, Take: Previous},
+			{Name: "own", When: []condition.Condition{{Attribute: "tenant", In: []string{"own"}}}, Take: Current},
+			{Name: "bank", When: []condition.Condition{{Attribute: "tenant", In: []string{"bank"}}}, Take: Previous},
 		}
 	}
 	for _, tt := range []struct {
@@ -115,7 +115,7 @@ func TestSplitIsEven(t *testing.T) {
 
 func TestLists(t *testing.T) {
 	l := engineVersionSets(1, 1, func(l *Line) {
-		l.Gray.Entry = []Rule{{Name: "friends", When: []sdk.Condition{{Attribute: "tenant", List: "friends"}}, Take: Current}}
+		l.Gray.Entry = []Rule{{Name: "friends", When: []condition.Condition{{Attribute: "tenant", List: "friends"}}, Take: Current}}
 	})
 	friends, err := condition.NewList(condition.Header{Name: "friends"}, "ann")
 	if err != nil {

@@ -7,9 +7,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/bluegreen-go/bluegreen/internal/follow"
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
+	"github.com/bluegreen-go/bluegreen/internal/rules/condition"
+	"github.com/bluegreen-go/bluegreen/internal/rules/follow"
 	"github.com/bluegreen-go/bluegreen/sdk"
-	"github.com/bluegreen-go/bluegreen/sdk/condition"
 )
 
 // documentSet is the newest valid document of a line, with the lists that it names.
@@ -39,14 +40,14 @@ func (h *documentSet) neededDataIDs() []string {
 // used: a rule without its list would send units to the wrong set.
 func (h *documentSet) isComplete() bool {
 	return !slices.ContainsFunc(h.neededDataIDs()[1:], func(id string) bool {
-		_, read := h.lists[strings.TrimPrefix(id, sdk.ListPrefix)]
+		_, read := h.lists[strings.TrimPrefix(id, catalog.List)]
 		return !read
 	})
 }
 
 // hasCurrentList reports whether a list is valid, and no older than the index says.
 func (h *documentSet) hasCurrentList(dataID string, index sdk.Index) bool {
-	name := strings.TrimPrefix(dataID, sdk.ListPrefix)
+	name := strings.TrimPrefix(dataID, catalog.List)
 	return h.isAccepted[dataID] && h.lists[name] != nil && h.lists[name].Revision >= index.Lists[name]
 }
 
@@ -73,7 +74,7 @@ func (h *documentSet) problem() error {
 // in force.
 func (h *documentSet) apply(dataID, text string, read bool) {
 	var err error
-	if name, ok := strings.CutPrefix(dataID, sdk.ListPrefix); ok {
+	if name, ok := strings.CutPrefix(dataID, catalog.List); ok {
 		if !slices.Contains(h.neededDataIDs(), dataID) {
 			return
 		}
@@ -82,7 +83,7 @@ func (h *documentSet) apply(dataID, text string, read bool) {
 		err = h.applyDocument(text)
 	}
 	h.isAccepted[dataID] = err == nil
-	if !h.stalenessTracker.IsWithinGracePeriod(dataID, errors.Is(err, sdk.ErrGoesBack), read) {
+	if !h.stalenessTracker.IsWithinGracePeriod(dataID, errors.Is(err, follow.ErrOlderRevision), read) {
 		h.problems[dataID] = err
 	}
 }

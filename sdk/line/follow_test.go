@@ -13,12 +13,12 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/control/store"
-	"github.com/bluegreen-go/bluegreen/internal/follow"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/rules/condition"
+	"github.com/bluegreen-go/bluegreen/internal/rules/follow"
 	"github.com/bluegreen-go/bluegreen/internal/test/sdktest"
 	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 	"github.com/bluegreen-go/bluegreen/sdk"
-	"github.com/bluegreen-go/bluegreen/sdk/condition"
 )
 
 // recordingReporter is a reporter that stores the last report.
@@ -142,7 +142,7 @@ func TestFollowsTheLastGoodDocument(t *testing.T) {
 			{"deleted", gone(""), "the document is missing; keeping revision 5"},
 			{"broken", gone("line: [spark"), "invalid document"},
 			{"of another line", gone(strings.Replace(document(t, engineVersionSets(9, 0)), "spark", "sql", 1)), `belongs to a different series of version sets, "sql"`},
-			{"edited under the same revision", gone(document(t, engineVersionSets(5, 0))), sdk.ErrSameRev.Error()},
+			{"edited under the same revision", gone(document(t, engineVersionSets(5, 0))), follow.ErrSameRevision.Error()},
 			{"set back", gone(document(t, engineVersionSets(4, 0))), "the document's revision is older than the revision in use (got 4, using 5)"},
 			{"the server is away", func() { d.source.SetError(errors.New("away")) }, ""},
 		} {
@@ -187,7 +187,7 @@ func TestWaitsForLists(t *testing.T) {
 		}
 		list(1, "ann")
 		d.publish(engineVersionSets(2, 0.01, func(l *Line) {
-			l.Gray.Entry = []Rule{{Name: "friends", When: []sdk.Condition{{Attribute: "tenant", List: "friends"}}, Take: Current}}
+			l.Gray.Entry = []Rule{{Name: "friends", When: []condition.Condition{{Attribute: "tenant", List: "friends"}}, Take: Current}}
 		}))
 		if u := d.begin("ann"); u.Reason != "entry:friends" {
 			t.Errorf("got %+v", u.Choice)
@@ -202,8 +202,8 @@ func TestWaitsForLists(t *testing.T) {
 			ids      string
 			want     string
 		}{
-			{2, "ann", "list friends: " + sdk.ErrSameRev.Error()},
-			{1, "ann", "list friends: " + sdk.ErrGoesBack.Error()},
+			{2, "ann", "list friends: " + follow.ErrSameRevision.Error()},
+			{1, "ann", "list friends: " + follow.ErrOlderRevision.Error()},
 			{2, "ann\nbob", ""},
 		} {
 			list(tt.revision, tt.ids)

@@ -9,16 +9,13 @@ import (
 	"slices"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/catalog"
 	"github.com/bluegreen-go/bluegreen/internal/input/value"
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// Prefix and the name of a line form the name of its document, which is stored next to the rules.
-const Prefix = catalog.VersionSet
-
 // DataID returns the name of a line's document.
-func DataID(name string) string { return Prefix + name }
+func DataID(name string) string { return catalog.VersionSet + name }
 
 // Line is the document of a line. It must not change after it was published or followed.
 type Line struct {

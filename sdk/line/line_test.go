@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/bluegreen-go/bluegreen/internal/rules/condition"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -36,7 +37,7 @@ func document(t testing.TB, l *Line) string {
 
 func TestDocument(t *testing.T) {
 	want := engineVersionSets(7, 20, func(l *Line) {
-		l.Gray.Entry = []Rule{{Name: "own", When: []sdk.Condition{{Attribute: "tenant", In: []string{"own"}}}, Take: Current}}
+		l.Gray.Entry = []Rule{{Name: "own", When: []condition.Condition{{Attribute: "tenant", In: []string{"own"}}}, Take: Current}}
 		l.Retired = []string{"3.3"}
 	})
 	text := document(t, want)
@@ -69,7 +70,7 @@ func TestValidate(t *testing.T) {
 		"bad value":          {func(l *Line) { l.Sets[0].Values = map[string]string{"a b": ""} }, `sets[0].values: invalid document: bad name "a b"`},
 		"bad rule":           {func(l *Line) { l.Gray.Entry = []Rule{{Name: "x", Take: "blue"}} }, `gray.entry[0].take: invalid document: unknown value "blue" (want current or previous)`},
 		"bad condition": {func(l *Line) {
-			l.Gray.Entry = []Rule{{Name: "x", Take: Current, When: []sdk.Condition{{Attribute: "a"}}}}
+			l.Gray.Entry = []Rule{{Name: "x", Take: Current, When: []condition.Condition{{Attribute: "a"}}}}
 		},
 			"gray.entry[0].when[0]: invalid document: the condition has no operator"},
 		"bad ring": {func(l *Line) { l.Gray.Rings = []sdk.Ring{{Name: "G0", UpTo: 20}} }, "gray.rings[0].upTo: invalid document: must be 100 for the last tenant ring, got 20"},

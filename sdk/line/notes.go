@@ -10,9 +10,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/catalog"
-	"github.com/bluegreen-go/bluegreen/internal/follow"
-	"github.com/bluegreen-go/bluegreen/internal/pause"
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
+	"github.com/bluegreen-go/bluegreen/internal/rules/follow"
+	"github.com/bluegreen-go/bluegreen/internal/wait/pause"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -20,12 +20,11 @@ import (
 // it, processes record the sets on which they have units, because units can outlive their
 // process. Several documents reduce write conflicts between processes.
 const (
-	NotesPrefix        = catalog.Units
 	usageDocumentCount = 16
 )
 
 func usageDataID(name string, part uint32) string {
-	return fmt.Sprintf("%s%s.%d", NotesPrefix, name, part)
+	return fmt.Sprintf("%s%s.%d", catalog.Units, name, part)
 }
 
 // Notes stores these documents. sdk/nacos.Nacos implements it. Its methods may be called

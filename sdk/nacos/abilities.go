@@ -10,6 +10,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/internal/nacos/attempt"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/refusal"
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 )
 
 // abilityCheckTimeout limits the check of each ability.
@@ -39,8 +40,8 @@ func (n *Nacos) checkBatchRegistration(ctx context.Context) error {
 	if err == nil {
 		_, err = attempt.Run(ctx, func() (bool, error) {
 			disabled := model.Instance{Ip: n.reporter.ip, Port: 1, Weight: 1, Healthy: true, Ephemeral: true}
-			defer func() { _, _ = client.DeregisterInstance(SelfTestDataID, n.cfg.Group, disabled) }() // it also ends with the connection
-			return client.BatchRegisterInstance(SelfTestDataID, n.cfg.Group, []model.Instance{disabled})
+			defer func() { _, _ = client.DeregisterInstance(catalog.SelfTest, n.cfg.Group, disabled) }() // it also ends with the connection
+			return client.BatchRegisterInstance(catalog.SelfTest, n.cfg.Group, []model.Instance{disabled})
 		})
 	}
 	if refusal.CauseOf(err) == refusal.Unsupported {
@@ -55,7 +56,7 @@ func (n *Nacos) checkBatchRegistration(ctx context.Context) error {
 func (n *Nacos) CheckAdminAPI(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, abilityCheckTimeout)
 	defer cancel()
-	if _, err := n.loadWithMetadata(ctx, SelfTestDataID); isDenied(err) {
+	if _, err := n.loadWithMetadata(ctx, catalog.SelfTest); isDenied(err) {
 		return fmt.Errorf("the admin API is forbidden, so backups fail: %w", err)
 	}
 	return nil

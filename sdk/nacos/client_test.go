@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/devstack"
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/internal/test/tempdir"
 	"github.com/bluegreen-go/bluegreen/internal/test/tier"
@@ -30,7 +31,7 @@ func publishRules(t testing.TB, srv *devstack.Server, revision int64) {
 		APIVersion: sdk.APIVersion, Revision: revision, Channels: map[string]int64{"checkout": revision},
 		Owners: map[string]string{"order": "checkout"}, Settings: sdk.Settings{JitterMax: &jitter},
 	}
-	for dataID, doc := range map[string]interface{ Document() (string, error) }{sdk.ChannelDataID("checkout"): ch, sdk.IndexDataID: index} {
+	for dataID, doc := range map[string]interface{ Document() (string, error) }{sdk.ChannelDataID("checkout"): ch, catalog.Index: index} {
 		text, err := doc.Document()
 		if err != nil {
 			t.Fatal(err)

@@ -12,7 +12,7 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"github.com/bluegreen-go/bluegreen/internal/shorten"
+	"github.com/bluegreen-go/bluegreen/internal/report/shorten"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 

@@ -2,8 +2,6 @@
 // [sdk.Source] and [sdk.Reporter] for processes. Control uses it to publish rules and to read
 // reports. A service needs at most its [Config].
 //
-// This package is stable: it stays compatible, and still gets new features.
-//
 // A service calls bluegreen.Start, which connects to Nacos. [Start] returns only the client, without the adapters.
 // Tools, and programs that use the connection for other documents too, need [Open].
 //

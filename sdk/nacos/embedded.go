@@ -10,9 +10,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/catalog"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/configclient"
-	"github.com/bluegreen-go/bluegreen/internal/pause"
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
+	"github.com/bluegreen-go/bluegreen/internal/wait/pause"
 )
 
 // A Nacos cluster with embedded storage serves content that it has refused. Each member copies a

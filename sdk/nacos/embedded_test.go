@@ -11,7 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/catalog"
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 )
 
 var errConsensus = errors.New("java.util.concurrent.ExecutionException: com.alibaba.nacos.consistency.exception.ConsistencyException")

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/devstack"
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -110,8 +111,8 @@ func TestConcurrentSelfTests(t *testing.T) {
 		}
 	}
 	wg.Wait()
-	if got, _ := srv.Config(sdk.Group, SelfTestDataID); got != selfTestContent {
-		t.Errorf("%s = %q, want it untouched", SelfTestDataID, got)
+	if got, _ := srv.Config(sdk.Group, catalog.SelfTest); got != selfTestContent {
+		t.Errorf("%s = %q, want it untouched", catalog.SelfTest, got)
 	}
 }
 

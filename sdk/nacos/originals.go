@@ -5,8 +5,8 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/bluegreen-go/bluegreen/internal/appconfig"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/configclient"
+	"github.com/bluegreen-go/bluegreen/internal/report/appconfig"
 )
 
 // Reasons why a release could not replace a document.

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/devstack"
-	"github.com/bluegreen-go/bluegreen/internal/reportread"
+	"github.com/bluegreen-go/bluegreen/internal/report/reportread"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 

@@ -7,11 +7,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/catalog"
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 )
-
-// SelfTestDataID is the document that [Nacos.SelfTest] uses.
-const SelfTestDataID = catalog.SelfTest
 
 const selfTestContent = "# Compare-and-set is tried out on this document; it may be deleted.\n"
 
@@ -32,7 +29,7 @@ func newSelfTestState() selfTestState {
 	return selfTestState{lock: make(chan struct{}, 1), passed: make(chan struct{})}
 }
 
-// SelfTest verifies that the server supports compare-and-set. It publishes to [SelfTestDataID]: a
+// SelfTest verifies that the server supports compare-and-set. It publishes to [catalog.SelfTest]: a
 // correct comparison must succeed, and a wrong one must fail. It returns [ErrNoCAS] if the server
 // ignores the comparison. After a success, further calls return immediately.
 func (n *Nacos) SelfTest(ctx context.Context) error {
@@ -88,8 +85,8 @@ func (n *Nacos) checkBeforePublish(ctx context.Context, dataID, old string) erro
 // selfTest sends the same content in all requests. So tests at the same time do not disturb each other,
 // and it does no harm if the server serves a content that it has refused; see [embeddedCluster].
 func (n *Nacos) selfTest(ctx context.Context) error {
-	put := func(sum string) error { return n.put(ctx, SelfTestDataID, selfTestContent, sum) }
-	if _, err := n.Load(ctx, SelfTestDataID); err != nil { // its error explains a wrong address or login
+	put := func(sum string) error { return n.put(ctx, catalog.SelfTest, selfTestContent, sum) }
+	if _, err := n.Load(ctx, catalog.SelfTest); err != nil { // its error explains a wrong address or login
 		return err
 	}
 	n.detectEmbeddedCluster(ctx, detectionTimeout)

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/bluegreen-go/bluegreen/devstack"
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -20,7 +21,7 @@ func TestSelfTestNeverPreventsAChange(t *testing.T) {
 			}
 			srv.Control("ConfigPublishRequest", func(r devstack.Request) (bool, error) {
 				var body struct{ DataID string }
-				if err := json.Unmarshal(r.Body, &body); err != nil || body.DataID != SelfTestDataID {
+				if err := json.Unmarshal(r.Body, &body); err != nil || body.DataID != catalog.SelfTest {
 					return false, err
 				}
 				return true, answer
@@ -39,7 +40,7 @@ func TestSelfTestNeverPreventsAChange(t *testing.T) {
 
 func TestSelfTestWritesOneContentOverAnyOther(t *testing.T) {
 	srv := devstack.RunT(t)
-	if err := srv.Publish(sdk.Group, SelfTestDataID, "left over"); err != nil {
+	if err := srv.Publish(sdk.Group, catalog.SelfTest, "left over"); err != nil {
 		t.Fatal(err)
 	}
 	srv.Control("ConfigPublishRequest", func(r devstack.Request) (bool, error) {

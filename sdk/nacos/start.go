@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/selfreport"
+	"github.com/bluegreen-go/bluegreen/internal/report/selfreport"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 

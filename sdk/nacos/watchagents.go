@@ -9,8 +9,8 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/internal/nacos/attempt"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
-	"github.com/bluegreen-go/bluegreen/internal/pause"
-	"github.com/bluegreen-go/bluegreen/internal/wake"
+	"github.com/bluegreen-go/bluegreen/internal/wait/pause"
+	"github.com/bluegreen-go/bluegreen/internal/wait/wake"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 

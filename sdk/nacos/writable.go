@@ -10,6 +10,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/internal/nacos/configclient"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/refusal"
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -42,14 +43,14 @@ func (e uncertainError) Unwrap() []error { return []error{e.error, ErrUncertain}
 func lacksRights(err error) bool { return refusal.CauseOf(err) == refusal.NoRights }
 
 // CheckWritable returns an error if Nacos answers reads but cannot write, as when its database is stopped or
-// read-only. It changes nothing: it sends a publish of [SelfTestDataID] with a comparison that must fail.
+// read-only. It changes nothing: it sends a publish of [catalog.SelfTest] with a comparison that must fail.
 // It returns nil if it cannot tell, as for a user who may not write. It may take 3 s.
 func (n *Nacos) CheckWritable(ctx context.Context) error {
-	content, _ := n.Load(ctx, SelfTestDataID)
+	content, _ := n.Load(ctx, catalog.SelfTest)
 	if content == "" { // the publish would create the document
 		return nil
 	}
-	if cause := n.put(ctx, SelfTestDataID, content, missingDocumentChecksum); cause != nil {
+	if cause := n.put(ctx, catalog.SelfTest, content, missingDocumentChecksum); cause != nil {
 		if err := explainFailedWrite(cause); errors.Is(err, errCannotWrite) {
 			return err
 		}

@@ -5,13 +5,13 @@ import (
 	"log/slog"
 	"math/rand/v2"
 
-	"github.com/bluegreen-go/bluegreen/internal/outcome"
+	"github.com/bluegreen-go/bluegreen/internal/report/outcome"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
 // partName is the name under which agents report that they count log records; see package
-// control/gate.
+// internal/control/verdict.
 const partName = "logs"
 
 // Counter counts the records of any logger. Its methods may be called concurrently.

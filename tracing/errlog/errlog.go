@@ -2,8 +2,6 @@
 // Error, by the channel and colour of the request. With these counts, a release can stop if its new
 // code logs errors.
 //
-// This package is stable: it stays compatible, and still gets new features.
-//
 //	logger := slog.New(errlog.New(app.Client(), slog.NewJSONHandler(os.Stderr, nil)))
 //	logger.ErrorContext(ctx, "payment refused", "error", err)
 //

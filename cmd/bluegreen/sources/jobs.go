@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/jobstatus"
-	"github.com/bluegreen-go/bluegreen/control/view"
+	"github.com/bluegreen-go/bluegreen/internal/control/status"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -20,8 +20,8 @@ type JobCoordinator = jobstatus.Coordinator
 
 // Jobs returns a function for the panel's option WithJobs. The function returns all jobs that
 // processes currently have.
-func Jobs(rules func(context.Context) (*sdk.Rules, error), c JobCoordinator) func(context.Context) ([]view.Job, error) {
-	return func(ctx context.Context) ([]view.Job, error) {
+func Jobs(rules func(context.Context) (*sdk.Rules, error), c JobCoordinator) func(context.Context) ([]status.Job, error) {
+	return func(ctx context.Context) ([]status.Job, error) {
 		r, err := rules(ctx)
 		if err != nil {
 			return nil, err

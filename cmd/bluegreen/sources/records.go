@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/bluegreen-go/bluegreen/internal/inventory"
-	"github.com/bluegreen-go/bluegreen/internal/recordname"
+	"github.com/bluegreen-go/bluegreen/internal/registry/recordname"
+	"github.com/bluegreen-go/bluegreen/internal/report/inventory"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 

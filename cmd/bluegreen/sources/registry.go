@@ -12,21 +12,21 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/v2/common/constant"
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
 
-	"github.com/bluegreen-go/bluegreen/control/store"
-	"github.com/bluegreen-go/bluegreen/control/view"
-	"github.com/bluegreen-go/bluegreen/internal/javarule"
+	"github.com/bluegreen-go/bluegreen/internal/control/status"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
-	"github.com/bluegreen-go/bluegreen/internal/reportread"
+	"github.com/bluegreen-go/bluegreen/internal/registry/guard"
+	"github.com/bluegreen-go/bluegreen/internal/registry/javarule"
+	"github.com/bluegreen-go/bluegreen/internal/report/reportread"
 	"github.com/bluegreen-go/bluegreen/registry"
-	"github.com/bluegreen-go/bluegreen/registry/guard"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
 // Explainer returns an explainer of calls to the given instances.
-func Explainer(s *store.Store, instances func(ctx context.Context, service string) ([]view.Instance, error)) *view.Explainer {
-	return &view.Explainer{Store: s, Instances: instances, Parse: func(text string) (sdk.Seed, bool, []sdk.Decision, error) {
+func Explainer(s *store.Store, instances func(ctx context.Context, service string) ([]status.Instance, error)) *status.Explainer {
+	return &status.Explainer{Store: s, Instances: instances, Parse: func(text string) (sdk.Seed, bool, []sdk.Decision, error) {
 		return tracing.Parse(text, nil)
 	}}
 }
@@ -47,7 +47,7 @@ type Registry struct {
 }
 
 // Instances returns the enabled instances of a service, as callers may see them.
-func (r *Registry) Instances(ctx context.Context, service string) ([]view.Instance, error) {
+func (r *Registry) Instances(ctx context.Context, service string) ([]status.Instance, error) {
 	found, err := r.enabledInstances(r.readReports(ctx, service), []string{service})
 	return found[service], err
 }
@@ -85,7 +85,7 @@ func (r *Registry) readReports(ctx context.Context, services ...string) (reports
 }
 
 // enabledInstances returns the enabled instances of the services, by service.
-func (r *Registry) enabledInstances(reports []sdk.Report, services []string) (map[string][]view.Instance, error) {
+func (r *Registry) enabledInstances(reports []sdk.Report, services []string) (map[string][]status.Instance, error) {
 	found, err := r.readPlaces(reports, services)
 	if err != nil {
 		return nil, err
@@ -97,16 +97,16 @@ func (r *Registry) enabledInstances(reports []sdk.Report, services []string) (ma
 		maps.Copy(found, more)
 	}
 	for _, list := range found {
-		slices.SortFunc(list, func(a, b view.Instance) int { return strings.Compare(a.Address+a.Record, b.Address+b.Record) })
+		slices.SortFunc(list, func(a, b status.Instance) int { return strings.Compare(a.Address+a.Record, b.Address+b.Record) })
 	}
 	return found, nil
 }
 
 // readPlaces reads the records of the services in all namespaces and groups that their processes report.
-func (r *Registry) readPlaces(reports []sdk.Report, services []string) (map[string][]view.Instance, error) {
+func (r *Registry) readPlaces(reports []sdk.Report, services []string) (map[string][]status.Instance, error) {
 	home := place{cmp.Or(r.Nacos.Namespace, constant.DEFAULT_NAMESPACE_ID), cmp.Or(r.Group, constant.DEFAULT_GROUP)}
 	queries := planQueries(home, reports, services)
-	found, failures := map[string][]view.Instance{}, map[place]error{}
+	found, failures := map[string][]status.Instance{}, map[place]error{}
 	for at, query := range queries {
 		there := Registry{Nacos: r.Nacos, Group: at.group}
 		if at.namespace != home.namespace {
@@ -132,7 +132,7 @@ func (r *Registry) readPlaces(reports []sdk.Report, services []string) (map[stri
 }
 
 // read returns the enabled instances of the wanted services in the namespace and group of r.
-func (r *Registry) read(query *recordQuery, isWanted func(service string) bool) (map[string][]view.Instance, error) {
+func (r *Registry) read(query *recordQuery, isWanted func(service string) bool) (map[string][]status.Instance, error) {
 	proxy, end, err := r.Open()
 	if err != nil {
 		return nil, fmt.Errorf("failed to connect to the registry: %w", err)
@@ -145,7 +145,7 @@ func (r *Registry) read(query *recordQuery, isWanted func(service string) bool) 
 		}
 		names = slices.DeleteFunc(names, func(name string) bool { return !query.names[name] && !mayBelongTo(name, isWanted) })
 	}
-	found := map[string][]view.Instance{}
+	found := map[string][]status.Instance{}
 	for _, name := range names {
 		list, err := proxy.Instances(r.Group, name)
 		if err != nil {
@@ -160,12 +160,12 @@ func (r *Registry) read(query *recordQuery, isWanted func(service string) bool) 
 	return found, nil
 }
 
-func newInstance(record string, h model.Instance) view.Instance {
+func newInstance(record string, h model.Instance) status.Instance {
 	color, err := sdk.ParseColor(h.Metadata[registry.KeyColor])
 	if err != nil {
 		color = sdk.Neutral
 	}
-	return view.Instance{
+	return status.Instance{
 		Address: fmt.Sprintf("%s:%d", h.Ip, h.Port), Color: color, Lane: h.Metadata[registry.KeyLane], Version: h.Metadata[registry.KeyVersion],
 		Weight: h.Weight, Record: record, Announced: h.Metadata[registry.KeyService] != "", IsExternal: guard.Instance{Metadata: h.Metadata}.IsExternal(),
 		DubboVersion: javarule.DubboVersion(h.Metadata),

@@ -7,18 +7,19 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/bluegreen-go/bluegreen/control/foresight"
-	"github.com/bluegreen-go/bluegreen/control/web"
+	"github.com/bluegreen-go/bluegreen/internal/control/panel/state"
+	"github.com/bluegreen-go/bluegreen/internal/control/preflight/preview"
+	"github.com/bluegreen-go/bluegreen/internal/rocketmq/handover"
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/mq"
-	"github.com/bluegreen-go/bluegreen/mq/handover"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// Subscriptions returns a function for [web.WithMessages]. The function returns the subscriptions of all
+// Subscriptions returns a function for [panel.WithMessages]. The function returns the subscriptions of all
 // channels, each one once. If some channels cannot be read, it returns the subscriptions of the
 // others together with an error.
-func Subscriptions(rules handover.Estate, brokers handover.Broker) func(context.Context) ([]web.Subscription, error) {
-	return func(ctx context.Context) ([]web.Subscription, error) {
+func Subscriptions(rules handover.Estate, brokers handover.Broker) func(context.Context) ([]state.Subscription, error) {
+	return func(ctx context.Context) ([]state.Subscription, error) {
 		once := newCachedStore(ctx, rules)
 		r, err := once.Rules(ctx)
 		if err != nil {
@@ -42,7 +43,7 @@ func newCachedStore(ctx context.Context, e handover.Estate) *cachedStore {
 		Estate:  e,
 		rules:   sync.OnceValues(func() (*sdk.Rules, error) { return e.Rules(ctx) }),
 		agents:  sync.OnceValues(func() ([]sdk.Report, error) { return e.Agents(ctx) }),
-		history: sync.OnceValues(func() (string, error) { return e.Load(ctx, mq.DataID) }),
+		history: sync.OnceValues(func() (string, error) { return e.Load(ctx, catalog.Migrations) }),
 	}
 }
 
@@ -54,15 +55,15 @@ func (r *cachedStore) Agents(context.Context) ([]sdk.Report, error) { return r.a
 
 // Load implements [handover.Estate].
 func (r *cachedStore) Load(ctx context.Context, dataID string) (string, error) {
-	if dataID == mq.DataID {
+	if dataID == catalog.Migrations {
 		return r.history()
 	}
 	return r.Estate.Load(ctx, dataID)
 }
 
 // listSubscriptions returns the subscriptions of all channels that could be read, and the errors of the others.
-func listSubscriptions(ctx context.Context, r *sdk.Rules, h *handover.Handover) ([]web.Subscription, error) {
-	var all []web.Subscription
+func listSubscriptions(ctx context.Context, r *sdk.Rules, h *handover.Handover) ([]state.Subscription, error) {
+	var all []state.Subscription
 	var errs []error
 	seen := map[mq.Subscription]bool{}
 	for _, ch := range r.Channels() {
@@ -80,12 +81,12 @@ func listSubscriptions(ctx context.Context, r *sdk.Rules, h *handover.Handover) 
 	return all, errors.Join(errs...)
 }
 
-var subscriptionStates = map[handover.State]web.SubscriptionState{
-	handover.Single: web.Single, handover.Prepared: web.Prepared, handover.Colored: web.Coloured, handover.Returning: web.Closing,
+var subscriptionStates = map[handover.State]state.SubscriptionState{
+	handover.Single: state.SubscriptionSingle, handover.Prepared: state.SubscriptionPrepared, handover.Colored: state.SubscriptionColoured, handover.Returning: state.SubscriptionClosing,
 }
 
-func viewOfSubscription(s *handover.Status) web.Subscription {
-	out := web.Subscription{Service: s.Service, Group: s.Group, Topic: s.Topic, Channel: s.Channel, State: subscriptionStates[s.State]}
+func viewOfSubscription(s *handover.Status) state.Subscription {
+	out := state.Subscription{Service: s.Service, Group: s.Group, Topic: s.Topic, Channel: s.Channel, State: subscriptionStates[s.State]}
 	for i := range s.Groups {
 		switch g := viewOfGroup(&s.Groups[i]); s.Groups[i].Color {
 		case sdk.Blue:
@@ -104,8 +105,8 @@ func viewOfSubscription(s *handover.Status) web.Subscription {
 	return out
 }
 
-func viewOfGroup(g *handover.Group) web.ConsumerGroup {
-	out := web.ConsumerGroup{Strangers: g.Strangers()}
+func viewOfGroup(g *handover.Group) state.ConsumerGroup {
+	out := state.ConsumerGroup{Strangers: g.Strangers()}
 	if len(g.Missing) == 0 {
 		out.Backlog = g.Waiting()
 	}
@@ -122,9 +123,9 @@ func viewOfGroup(g *handover.Group) web.ConsumerGroup {
 }
 
 // SubscriptionRisks returns a risk for each topic to which only some processes of a service subscribe.
-func SubscriptionRisks(reports []sdk.Report, services []string) (risks []foresight.Risk) {
+func SubscriptionRisks(reports []sdk.Report, services []string) (risks []preview.Risk) {
 	for _, u := range handover.FindUneven(reports, services) {
-		risks = append(risks, foresight.UnevenTopicRisk(u.Service, u.Group, u.Topic, u.Without, u.Processes))
+		risks = append(risks, preview.UnevenTopicRisk(u.Service, u.Group, u.Topic, u.Without, u.Processes))
 	}
 	return risks
 }

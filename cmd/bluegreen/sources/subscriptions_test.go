@@ -7,10 +7,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/bluegreen-go/bluegreen/control/store"
-	"github.com/bluegreen-go/bluegreen/control/web"
+	"github.com/bluegreen-go/bluegreen/internal/control/panel/state"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/rocketmq/handover"
 	"github.com/bluegreen-go/bluegreen/mq"
-	"github.com/bluegreen-go/bluegreen/mq/handover"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -24,10 +24,10 @@ func TestSubscriptionIsConvertedForThePanel(t *testing.T) {
 		},
 		Holds: []handover.Hold{{Service: "stock", Detail: "a"}, {Service: "stock", Group: "stock__blue", Detail: "b"}},
 	})
-	want := web.Subscription{
-		Service: "stock", Group: "stock", Topic: "orders", Channel: "checkout", State: web.Closing,
-		Base:    web.ConsumerGroup{Members: sdk.PerColor[int]{Blue: 2}, Neutral: 1, Strangers: 1, Backlog: 2},
-		Green:   web.ConsumerGroup{Members: sdk.PerColor[int]{Green: 1}},
+	want := state.Subscription{
+		Service: "stock", Group: "stock", Topic: "orders", Channel: "checkout", State: state.SubscriptionClosing,
+		Base:    state.ConsumerGroup{Members: sdk.PerColor[int]{Blue: 2}, Neutral: 1, Strangers: 1, Backlog: 2},
+		Green:   state.ConsumerGroup{Members: sdk.PerColor[int]{Green: 1}},
 		Problem: "stock: a; stock, group stock__blue: b",
 	}
 	if !reflect.DeepEqual(got, want) {

@@ -14,10 +14,10 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/bluegreen-go/bluegreen/controller/api/v1alpha1"
+	"github.com/bluegreen-go/bluegreen/controller/internal/decision"
 	"github.com/bluegreen-go/bluegreen/controller/internal/pods"
-	"github.com/bluegreen-go/bluegreen/controller/internal/release"
 	"github.com/bluegreen-go/bluegreen/controller/internal/selection"
+	"github.com/bluegreen-go/bluegreen/controller/internal/v1alpha1"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -37,7 +37,7 @@ const (
 // A budget for each colour is not possible: Kubernetes evicts no pod that has two budgets. The spec of
 // the user's budget belongs to Git. So LimitBudgets lists surplus pods in status.disruptedPods, and
 // Kubernetes does not count them as healthy.
-func (s *Scope) LimitBudgets(ctx context.Context, v *View, traffic release.Capacity) error {
+func (s *Scope) LimitBudgets(ctx context.Context, v *View, traffic decision.Capacity) error {
 	var errs []error
 	for i := range v.budgets {
 		if next := v.limitBudget(&v.budgets[i], traffic, time.Now()); !equality.Semantic.DeepEqual(next.Status, v.budgets[i].Status) {
@@ -50,7 +50,7 @@ func (s *Scope) LimitBudgets(ctx context.Context, v *View, traffic release.Capac
 }
 
 // limitBudget returns a copy of the budget with the status that it should have.
-func (v *View) limitBudget(budget *policyv1.PodDisruptionBudget, traffic release.Capacity, now time.Time) *policyv1.PodDisruptionBudget {
+func (v *View) limitBudget(budget *policyv1.PodDisruptionBudget, traffic decision.Capacity, now time.Time) *policyv1.PodDisruptionBudget {
 	next := budget.DeepCopy()
 	services := slices.DeleteFunc(v.SortedServices(), func(s *Service) bool { return !s.isSelectedBy(budget) })
 	if len(services) == 0 {
@@ -108,7 +108,7 @@ func (v *View) allowedEvictions(budget *policyv1.PodDisruptionBudget, services [
 // exclusionCandidates returns the ready pods in the order in which a budget stops counting them. The
 // eviction of such a pod reduces the budget only in the next pass. So the order begins with a colour
 // without traffic, or else the larger one, and with nodes that are not being drained.
-func exclusionCandidates(services []*Service, traffic release.Capacity) (names []string) {
+func exclusionCandidates(services []*Service, traffic decision.Capacity) (names []string) {
 	var groups [4][]string
 	isReady := func(p pods.Pod) bool { return p.IsReady }
 	for _, s := range services {

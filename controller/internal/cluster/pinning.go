@@ -8,8 +8,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/bluegreen-go/bluegreen/controller/api/v1alpha1"
 	"github.com/bluegreen-go/bluegreen/controller/internal/pods"
+	"github.com/bluegreen-go/bluegreen/controller/internal/v1alpha1"
 )
 
 // annotationPinned on a pod template replaces the pods that have started before their digests were known.

@@ -8,10 +8,10 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/bluegreen-go/bluegreen/control/store"
-	"github.com/bluegreen-go/bluegreen/controller/api/v1alpha1"
+	"github.com/bluegreen-go/bluegreen/controller/internal/decision"
 	"github.com/bluegreen-go/bluegreen/controller/internal/pods"
-	"github.com/bluegreen-go/bluegreen/controller/internal/release"
+	"github.com/bluegreen-go/bluegreen/controller/internal/v1alpha1"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -64,7 +64,7 @@ func (d *Deployment) Shortage(want int32, version string, readyFor time.Duration
 
 // Shortages returns the services of a colour that lack pods. If code is not nil, the colour must
 // have exactly that code, and no restart of a container may change it.
-func (v *View) Shortages(color sdk.Color, code release.Code, scale Scale) (all []Shortage) {
+func (v *View) Shortages(color sdk.Color, code decision.Code, scale Scale) (all []Shortage) {
 	for _, s := range v.SortedServices() {
 		d := s.Colors.Of(color)
 		switch {

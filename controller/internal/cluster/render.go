@@ -11,10 +11,10 @@ import (
 	"k8s.io/apimachinery/pkg/api/equality"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/bluegreen-go/bluegreen/controller/api/v1alpha1"
-	"github.com/bluegreen-go/bluegreen/controller/internal/release"
+	"github.com/bluegreen-go/bluegreen/controller/internal/decision"
 	"github.com/bluegreen-go/bluegreen/controller/internal/revision"
 	"github.com/bluegreen-go/bluegreen/controller/internal/selection"
+	"github.com/bluegreen-go/bluegreen/controller/internal/v1alpha1"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -47,7 +47,7 @@ func (s *Scope) renderDeployment(t Target, template *Deployment, total int32) *a
 		inherited = template.Labels
 	}
 	inheritLabels(d, inherited)
-	d.Spec.Replicas = new(release.Replicas(total, t.Scale.Capacity, t.Scale.IsIdle).Of(t.Color))
+	d.Spec.Replicas = new(decision.Replicas(total, t.Scale.Capacity, t.Scale.IsIdle).Of(t.Color))
 	d.Spec.RevisionHistoryLimit = new(int32(0))
 	d.Spec.Selector.MatchLabels = mergeLabels(d.Spec.Selector.MatchLabels, labels)
 	d.Spec.Template.Labels = mergeLabels(d.Spec.Template.Labels, labels)

@@ -14,8 +14,8 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/bluegreen-go/bluegreen/controller/api/v1alpha1"
 	"github.com/bluegreen-go/bluegreen/controller/internal/revision"
+	"github.com/bluegreen-go/bluegreen/controller/internal/v1alpha1"
 )
 
 // Snapshot returns the present revision of a template.

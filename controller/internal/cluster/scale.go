@@ -9,27 +9,27 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/bluegreen-go/bluegreen/control/plan"
+	"github.com/bluegreen-go/bluegreen/controller/internal/decision"
 	"github.com/bluegreen-go/bluegreen/controller/internal/pods"
-	"github.com/bluegreen-go/bluegreen/controller/internal/release"
 	"github.com/bluegreen-go/bluegreen/controller/internal/selection"
+	"github.com/bluegreen-go/bluegreen/internal/control/plan"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 // Scale says how large the colours must be.
 type Scale struct {
-	Capacity release.Capacity
+	Capacity decision.Capacity
 	IsIdle   bool
 }
 
 // ScaleOf returns the scale for the state of a channel in Nacos.
-func ScaleOf(ch *sdk.Channel, p *release.Progress) Scale {
-	return Scale{Capacity: release.CapacityOf(ch, p), IsIdle: !p.IsRunning() && (ch == nil || !ch.IsActive())}
+func ScaleOf(ch *sdk.Channel, p *decision.Progress) Scale {
+	return Scale{Capacity: decision.CapacityOf(ch, p), IsIdle: !p.IsRunning() && (ch == nil || !ch.IsActive())}
 }
 
 // Replicas returns the number of pods that each colour of the service must have.
 func (s *Service) Replicas(scale Scale) sdk.PerColor[int32] {
-	return release.Replicas(s.totalReplicas(), scale.Capacity, scale.IsIdle)
+	return decision.Replicas(s.totalReplicas(), scale.Capacity, scale.IsIdle)
 }
 
 // LastScale returns the scale with which the service was applied last. A colour that does not show
@@ -42,7 +42,7 @@ func (s *Service) LastScale() Scale {
 	for _, color := range sdk.Colors {
 		var part plan.Percent
 		if part.UnmarshalText([]byte(s.Colors.Of(color).annotation(annotationCapacity))) != nil {
-			part = release.Whole
+			part = decision.Whole
 		}
 		scale.Capacity = scale.Capacity.With(color, part)
 	}

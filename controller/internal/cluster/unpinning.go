@@ -12,9 +12,9 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/bluegreen-go/bluegreen/controller/api/v1alpha1"
 	"github.com/bluegreen-go/bluegreen/controller/internal/pods"
 	"github.com/bluegreen-go/bluegreen/controller/internal/revision"
+	"github.com/bluegreen-go/bluegreen/controller/internal/v1alpha1"
 )
 
 // unusableDigest is a digest with which some pods may not start.

@@ -20,9 +20,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/bluegreen-go/bluegreen/controller/api/v1alpha1"
+	"github.com/bluegreen-go/bluegreen/controller/internal/decision"
 	"github.com/bluegreen-go/bluegreen/controller/internal/pods"
-	"github.com/bluegreen-go/bluegreen/controller/internal/release"
+	"github.com/bluegreen-go/bluegreen/controller/internal/v1alpha1"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -195,8 +195,8 @@ func (v *View) ServiceOf(template string) *Service {
 
 // Code returns the versions that the Deployments of each colour have, without services whose
 // adoption is in progress.
-func (v *View) Code() sdk.PerColor[release.Code] {
-	code := sdk.PerColor[release.Code]{Blue: release.Code{}, Green: release.Code{}}
+func (v *View) Code() sdk.PerColor[decision.Code] {
+	code := sdk.PerColor[decision.Code]{Blue: decision.Code{}, Green: decision.Code{}}
 	for _, s := range v.Services {
 		for _, color := range sdk.Colors {
 			if d := s.Colors.Of(color); d != nil && !s.IsAdopting() {

@@ -14,7 +14,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/bluegreen-go/bluegreen/controller/internal/revision"
-	"github.com/bluegreen-go/bluegreen/internal/secret"
+	"github.com/bluegreen-go/bluegreen/internal/message/secret"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/bluegreen-go/bluegreen/control/plan"
+	"github.com/bluegreen-go/bluegreen/internal/control/plan"
 )
 
 // Policy says which objects an installation serves, and what their plans may do.

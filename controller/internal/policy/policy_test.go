@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/bluegreen-go/bluegreen/control/plan"
+	"github.com/bluegreen-go/bluegreen/internal/control/plan"
 )
 
 func TestCheckPlanRejectsForbiddenURLsVariablesAndCommands(t *testing.T) {

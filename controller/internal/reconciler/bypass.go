@@ -6,10 +6,10 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/bluegreen-go/bluegreen/controller/api/v1alpha1"
 	"github.com/bluegreen-go/bluegreen/controller/internal/cluster"
-	"github.com/bluegreen-go/bluegreen/controller/internal/release"
+	"github.com/bluegreen-go/bluegreen/controller/internal/decision"
 	"github.com/bluegreen-go/bluegreen/controller/internal/revision"
+	"github.com/bluegreen-go/bluegreen/controller/internal/v1alpha1"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -73,7 +73,7 @@ func (p *pass) finishBypass(ctx context.Context) error {
 		p.waits = append(p.waits, "the templates have changed again; their release begins when the pods are replaced, or "+adviceDeployNow)
 	}
 	for _, color := range sdk.Colors {
-		if release.TrafficOf(p.state.Channel).Of(color) == 0 && isRolling(color) {
+		if decision.TrafficOf(p.state.Channel).Of(color) == 0 && isRolling(color) {
 			return nil // the end of the release would give aborted code traffic again
 		}
 	}

@@ -7,10 +7,10 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/bluegreen-go/bluegreen/controller/api/v1alpha1"
 	"github.com/bluegreen-go/bluegreen/controller/internal/cluster"
-	"github.com/bluegreen-go/bluegreen/internal/hop"
-	"github.com/bluegreen-go/bluegreen/internal/kubedns"
+	"github.com/bluegreen-go/bluegreen/controller/internal/v1alpha1"
+	"github.com/bluegreen-go/bluegreen/internal/registry/kubedns"
+	"github.com/bluegreen-go/bluegreen/internal/request/hop"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -19,8 +19,8 @@ type routing int
 
 const (
 	selectsAllPods routing = iota
-	followsEntry           // see release.EntryColor
-	followsShare           // see release.PlainCallerColor
+	followsEntry           // see decision.EntryColor
+	followsShare           // see decision.PlainCallerColor
 )
 
 // routingOf returns the routing of a Service. reports are those of the processes behind it.

@@ -6,9 +6,9 @@ import (
 	"slices"
 
 	"github.com/bluegreen-go/bluegreen/controller/internal/cluster"
-	"github.com/bluegreen-go/bluegreen/controller/internal/release"
-	"github.com/bluegreen-go/bluegreen/internal/appconfig"
-	"github.com/bluegreen-go/bluegreen/internal/catalog"
+	"github.com/bluegreen-go/bluegreen/controller/internal/decision"
+	"github.com/bluegreen-go/bluegreen/internal/report/appconfig"
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -18,7 +18,7 @@ func (p *pass) announceCapacity(ctx context.Context) error {
 	if ch == nil || p.state.Progress.IsRunning() {
 		return nil
 	}
-	c := appconfig.Capacity{Controller: release.ObjectName(p.object)}
+	c := appconfig.Capacity{Controller: decision.ObjectName(p.object)}
 	if ch.IsActive() && p.hasAllPods(sdk.Blue) && p.hasAllPods(sdk.Green) {
 		c.ScaledFor = ch.Release.ID
 	}

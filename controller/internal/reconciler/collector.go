@@ -4,7 +4,7 @@ import (
 	"maps"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/controller/internal/release"
+	"github.com/bluegreen-go/bluegreen/controller/internal/decision"
 )
 
 const (
@@ -18,12 +18,12 @@ const (
 // collector waits until the templates have stopped changing. A GitOps tool applies one object
 // after the other, and all of them belong into one release.
 type collector struct {
-	code                    release.Code
+	code                    decision.Code
 	firstChange, lastChange time.Time
 }
 
 // isCollected takes the present versions of the templates, and reports whether a release may use them.
-func (c *collector) isCollected(s release.Situation, quiet time.Duration) bool {
+func (c *collector) isCollected(s decision.Situation, quiet time.Duration) bool {
 	code := maps.Clone(s.Templates)
 	for _, service := range s.Invalid {
 		code[service] = ""

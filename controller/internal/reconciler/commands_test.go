@@ -10,9 +10,9 @@ import (
 
 	"k8s.io/apimachinery/pkg/runtime"
 
-	"github.com/bluegreen-go/bluegreen/control/run"
-	"github.com/bluegreen-go/bluegreen/control/store"
-	"github.com/bluegreen-go/bluegreen/controller/api/v1alpha1"
+	"github.com/bluegreen-go/bluegreen/controller/internal/v1alpha1"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 )
 
 func (s *shop) setGateCommand(command string) {
@@ -33,7 +33,7 @@ func TestControllerExecutesOnlyTheCommandsOfItsChannel(t *testing.T) {
 		s.setGateCommand("touch own")
 		s.push("order", "v2")
 		s.await("the release begins", func(status v1alpha1.ChannelStatus) bool { return status.Release != "" })
-		must(t, store.New(s.nacos).Edit(t.Context(), run.Prefix+channelName, func(text string) (string, error) {
+		must(t, store.New(s.nacos).Edit(t.Context(), catalog.Release+channelName, func(text string) (string, error) {
 			return strings.ReplaceAll(text, "touch own", "touch edited"), nil
 		}))
 		s.restartController()

@@ -8,20 +8,20 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/bluegreen-go/bluegreen/control/gate"
-	"github.com/bluegreen-go/bluegreen/control/run"
-	"github.com/bluegreen-go/bluegreen/control/timeline"
-	"github.com/bluegreen-go/bluegreen/controller/api/v1alpha1"
 	"github.com/bluegreen-go/bluegreen/controller/internal/cluster"
-	"github.com/bluegreen-go/bluegreen/controller/internal/release"
+	"github.com/bluegreen-go/bluegreen/controller/internal/decision"
 	"github.com/bluegreen-go/bluegreen/controller/internal/session"
+	"github.com/bluegreen-go/bluegreen/controller/internal/v1alpha1"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
+	"github.com/bluegreen-go/bluegreen/internal/control/status/timeline"
+	"github.com/bluegreen-go/bluegreen/internal/control/verdict"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 // findings is what a pass has found and done. The status is made from it.
 type findings struct {
 	state   *session.State // nil: Nacos could not be read, or has lost the release
-	health  *gate.Health
+	health  *verdict.Health
 	account *timeline.Timeline // nil: no release runs, or it could not be read
 	invalid []error            // of the object and of its templates
 	refusal error              // the error in the object itself
@@ -31,7 +31,7 @@ type findings struct {
 	unrouted        []string                  // Services whose callers ignore the colours
 	plainCallers    []string                  // callers without the SDK that follow through a Service
 	unpinned        []string                  // images that may differ between the pods of a version
-	rejected        release.Rejections        // the changes in the templates that were taken back
+	rejected        decision.Rejections       // the changes in the templates that were taken back
 	harm            string                    // how users fare worse than before the release; "" if they do not
 	observed        []v1alpha1.TemplateStatus // nil: the templates were not read
 	services        []v1alpha1.ServiceStatus  // nil: the release is unknown
@@ -166,7 +166,7 @@ func (p *pass) describeDecision(ctx context.Context) {
 		return
 	}
 	actions := func(more ...string) string {
-		next := p.state.Record.Timeline(timeline.Input{}).Next
+		next := timeline.Of(p.state.Record, timeline.Input{}).Next
 		var others []string
 		for _, in := range p.session.Runner.Possible(ctx, p.state.Record) {
 			if string(in) != next.Command {
@@ -174,7 +174,7 @@ func (p *pass) describeDecision(ctx context.Context) {
 			}
 		}
 		reason := next.Reason.String()
-		if p.state.Progress.IsAborted() && next.Command == string(run.Rollback) { // the timeline assumes colours of a fixed size
+		if p.state.Progress.IsAborted() && next.Command == string(record.Rollback) { // the timeline assumes colours of a fixed size
 			reason = "the old code has all requests and all replicas; this also removes the pods with the new code"
 		}
 		step := annotate + next.Command
@@ -185,11 +185,11 @@ func (p *pass) describeDecision(ctx context.Context) {
 		return strings.TrimSuffix(text, "; other actions: ")
 	}
 	switch s := p.state.Progress.State; s.Status {
-	case run.Waiting:
+	case record.Waiting:
 		p.waits = append(p.waits, strings.TrimSuffix("waits for an operator: "+s.Why, ": ")+"; "+actions())
-	case run.Paused:
+	case record.Paused:
 		p.waits = append(p.waits, "paused by an operator; "+actions())
-	case run.Failed, run.Aborted:
+	case record.Failed, record.Aborted:
 		why := strings.TrimSuffix(string(s.Status)+": "+s.Why, ": ")
 		p.warnings = slices.Insert(p.warnings, 0, why+"; "+actions(v1alpha1.ActionDeployNow)+"; or change or revert the templates")
 	}

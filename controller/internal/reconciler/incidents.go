@@ -8,8 +8,8 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/bluegreen-go/bluegreen/control/run"
-	"github.com/bluegreen-go/bluegreen/controller/api/v1alpha1"
+	"github.com/bluegreen-go/bluegreen/controller/internal/v1alpha1"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 )
 
 // Reasons of the Warning events of a release.
@@ -54,15 +54,15 @@ func (f *findings) incidents() map[string]string {
 		all[reasonAborted] = subject + " is " + describeTakeBack(f.state.Record)
 	case p.State.DeploysWitness():
 		text := subject + " deploys the old code to one colour as a witness, to find out whether the new code causes the harm: "
-		all[reasonWitness] = strings.TrimSuffix(text+lastReasonOf(f.state.Record, run.Witness), ": ")
+		all[reasonWitness] = strings.TrimSuffix(text+lastReasonOf(f.state.Record, record.Witness), ": ")
 	}
-	if p.State.Status == run.Waiting && p.State.Why != "" { // a manual step of the plan has no reason
+	if p.State.Status == record.Waiting && p.State.Why != "" { // a manual step of the plan has no reason
 		all[reasonQuestion] = subject + " needs the decision of an operator: " + p.State.Why
 	}
 	return all
 }
 
-func lastReasonOf(rec *run.Record, in run.Input) string {
+func lastReasonOf(rec *record.Record, in record.Input) string {
 	for _, c := range slices.Backward(rec.Log) {
 		if c.Input == in {
 			return c.Why

@@ -7,11 +7,11 @@ import (
 
 	"k8s.io/client-go/tools/events"
 
-	"github.com/bluegreen-go/bluegreen/control/plan"
-	"github.com/bluegreen-go/bluegreen/control/run"
-	"github.com/bluegreen-go/bluegreen/controller/api/v1alpha1"
-	"github.com/bluegreen-go/bluegreen/controller/internal/release"
+	"github.com/bluegreen-go/bluegreen/controller/internal/decision"
 	"github.com/bluegreen-go/bluegreen/controller/internal/session"
+	"github.com/bluegreen-go/bluegreen/controller/internal/v1alpha1"
+	"github.com/bluegreen-go/bluegreen/internal/control/plan"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 )
 
 func TestStepShowsItsWaitOnlyWhenThatLasts(t *testing.T) {
@@ -29,19 +29,19 @@ func TestStepShowsItsWaitOnlyWhenThatLasts(t *testing.T) {
 func TestEachIncidentIsOneWarningWithItsReason(t *testing.T) {
 	const why = "order fails"
 	for want, c := range map[string]struct {
-		state run.State
-		input run.Input
+		state record.State
+		input record.Input
 		harm  string
 	}{
-		reasonHarm:       {run.State{Status: run.Holding}, run.Done, why},
-		reasonAborted:    {run.State{Status: run.Aborted}, run.GateBad, ""},
-		reasonRolledBack: {run.State{Status: run.Running, Rollback: true}, run.Rollback, ""},
-		reasonWitness:    {run.State{Status: run.Running, Rollback: true, Witness: true}, run.Witness, ""},
-		reasonQuestion:   {run.State{Status: run.Waiting, Why: why}, run.Done, ""},
+		reasonHarm:       {record.State{Status: record.Holding}, record.Done, why},
+		reasonAborted:    {record.State{Status: record.Aborted}, record.GateBad, ""},
+		reasonRolledBack: {record.State{Status: record.Running, Rollback: true}, record.Rollback, ""},
+		reasonWitness:    {record.State{Status: record.Running, Rollback: true, Witness: true}, record.Witness, ""},
+		reasonQuestion:   {record.State{Status: record.Waiting, Why: why}, record.Done, ""},
 	} {
-		rec, recorder := &run.Record{}, events.NewFakeRecorder(10)
-		rec.State, rec.Log = c.state, []run.Change{{Input: c.input, Why: why}}
-		f := &findings{harm: c.harm, state: &session.State{Record: rec, Progress: &release.Progress{Plan: &plan.Plan{Release: "r1"}, State: c.state}}}
+		rec, recorder := &record.Record{}, events.NewFakeRecorder(10)
+		rec.State, rec.Log = c.state, []record.Change{{Input: c.input, Why: why}}
+		f := &findings{harm: c.harm, state: &session.State{Record: rec, Progress: &decision.Progress{Plan: &plan.Plan{Release: "r1"}, State: c.state}}}
 		w := statusWriter{events: recorder}
 		w.emitIncidents(&v1alpha1.Channel{}, f)
 		w.emitIncidents(&v1alpha1.Channel{}, f)

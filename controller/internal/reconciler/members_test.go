@@ -11,10 +11,10 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/bluegreen-go/bluegreen/control/store"
-	"github.com/bluegreen-go/bluegreen/controller/api/v1alpha1"
 	"github.com/bluegreen-go/bluegreen/controller/internal/cluster"
-	"github.com/bluegreen-go/bluegreen/internal/instancelist"
+	"github.com/bluegreen-go/bluegreen/controller/internal/v1alpha1"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/report/instancelist"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 

@@ -8,14 +8,14 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/bluegreen-go/bluegreen/control/given"
-	"github.com/bluegreen-go/bluegreen/control/plan"
-	"github.com/bluegreen-go/bluegreen/controller/api/v1alpha1"
 	"github.com/bluegreen-go/bluegreen/controller/internal/cluster"
+	"github.com/bluegreen-go/bluegreen/controller/internal/decision"
 	"github.com/bluegreen-go/bluegreen/controller/internal/policy"
-	"github.com/bluegreen-go/bluegreen/controller/internal/release"
 	"github.com/bluegreen-go/bluegreen/controller/internal/revision"
 	"github.com/bluegreen-go/bluegreen/controller/internal/session"
+	"github.com/bluegreen-go/bluegreen/controller/internal/v1alpha1"
+	"github.com/bluegreen-go/bluegreen/internal/control/plan"
+	"github.com/bluegreen-go/bluegreen/internal/control/plan/given"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -156,7 +156,7 @@ func (p *pass) checkReports(ctx context.Context, state *session.State) error {
 }
 
 func (p *pass) readPlan() {
-	parsed, err := release.ParsePlan(p.object)
+	parsed, err := decision.ParsePlan(p.object)
 	if err == nil {
 		if err = p.policy.CheckPlan(p.object.Namespace, parsed); err != nil {
 			err = fmt.Errorf("spec.plan.%w", err)

@@ -6,8 +6,8 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/bluegreen-go/bluegreen/control/run"
-	"github.com/bluegreen-go/bluegreen/controller/api/v1alpha1"
+	"github.com/bluegreen-go/bluegreen/controller/internal/v1alpha1"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 )
 
 // minSyncTime is the least time between a new spec.syncID and a result. The cache may get the Channel
@@ -50,7 +50,7 @@ func (f *findings) stalledReason() string {
 		return "TakenBack"
 	case f.state == nil:
 	case f.state.Progress.IsRunning() && !f.isBypassing:
-		if status := f.state.Progress.State.Status; status == run.Failed || status == run.Aborted {
+		if status := f.state.Progress.State.Status; status == record.Failed || status == record.Aborted {
 			return capitalize(string(status))
 		}
 	case f.hasStuckPods:

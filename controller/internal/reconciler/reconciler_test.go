@@ -16,15 +16,15 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/bluegreen-go/bluegreen/controller/api/v1alpha1"
 	"github.com/bluegreen-go/bluegreen/controller/internal/cluster"
-	"github.com/bluegreen-go/bluegreen/controller/internal/release"
+	"github.com/bluegreen-go/bluegreen/controller/internal/decision"
+	"github.com/bluegreen-go/bluegreen/controller/internal/v1alpha1"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 var (
 	idleScale = cluster.ScaleOf(nil, nil)
-	rampScale = cluster.Scale{Capacity: release.Capacity{Blue: release.Whole / 4, Green: release.Whole}}
+	rampScale = cluster.Scale{Capacity: decision.Capacity{Blue: decision.Whole / 4, Green: decision.Whole}}
 )
 
 func newIdleFixture(t *testing.T) *fixture {

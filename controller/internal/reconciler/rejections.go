@@ -12,20 +12,21 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/bluegreen-go/bluegreen/control/run"
-	"github.com/bluegreen-go/bluegreen/controller/api/v1alpha1"
-	"github.com/bluegreen-go/bluegreen/controller/internal/release"
+	"github.com/bluegreen-go/bluegreen/controller/internal/decision"
+	"github.com/bluegreen-go/bluegreen/controller/internal/v1alpha1"
+	"github.com/bluegreen-go/bluegreen/internal/control/release"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 )
 
 // memoryOf returns the part of a status that decisions depend on. Nacos has only the last release, and a
 // rejection must outlast the releases of other services.
-func memoryOf(s *v1alpha1.ChannelStatus) release.Memory {
-	m := release.Memory{
+func memoryOf(s *v1alpha1.ChannelStatus) decision.Memory {
+	m := decision.Memory{
 		Rejected: s.Rejected, RejectedEarlier: s.RejectedEarlier, RevertedRelease: s.RevertedRelease, InterruptedRelease: s.InterruptedRelease,
-		History: map[string]release.History{},
+		History: map[string]decision.History{},
 	}
 	for _, row := range s.Services {
-		m.History[row.Name] = release.History{Running: row.Running, Previous: row.Previous, Interruptions: row.Interruptions, Wanted: row.Wanted, Turn: row.Turn}
+		m.History[row.Name] = decision.History{Running: row.Running, Previous: row.Previous, Interruptions: row.Interruptions, Wanted: row.Wanted, Turn: row.Turn}
 	}
 	return m
 }
@@ -58,7 +59,7 @@ func (w *statusWriter) storeMemory(ctx context.Context, object *v1alpha1.Channel
 
 // recordRejections makes the memory follow the last release.
 func (p *pass) recordRejections(ctx context.Context) {
-	m := p.status.memory.Follow(p.state.Progress, func() release.Blame { return p.findBlame(ctx) })
+	m := p.status.memory.Follow(p.state.Progress, func() decision.Blame { return p.findBlame(ctx) })
 	if p.state.IsIdle() {
 		m = m.FollowColors(p.view.Code())
 	}
@@ -67,24 +68,24 @@ func (p *pass) recordRejections(ctx context.Context) {
 }
 
 // findBlame says why the last release was taken back.
-func (p *pass) findBlame(ctx context.Context) release.Blame {
+func (p *pass) findBlame(ctx context.Context) decision.Blame {
 	rec := p.state.Record
 	if rec.Facts.Cause == nil || !wasAbortedByGate(rec) {
-		return release.Blame{Reason: shorten(describeTakeBack(rec))}
+		return decision.Blame{Reason: shorten(describeTakeBack(rec))}
 	}
 	return p.blameService(ctx, rec.Facts.Cause.Service, describeTakeBack(rec))
 }
 
 // blameService returns the blame for a fault of the service. Without the reports, each service counts as connected to it.
-func (p *pass) blameService(ctx context.Context, service, reason string) release.Blame {
-	blame := release.Blame{Reason: shorten(reason), Cause: service}
+func (p *pass) blameService(ctx context.Context, service, reason string) decision.Blame {
+	blame := decision.Blame{Reason: shorten(reason), Cause: service}
 	if p.state.Channel == nil {
 		return blame
 	}
 	if reports, err := p.session.Store.ChannelReports(ctx, p.state.Channel); err != nil {
 		p.warn(fmt.Errorf("cannot tell which services are connected to %s: %w", service, err))
 	} else {
-		blame.Unconnected = run.UnconnectedServices(p.state.Channel, service, reports)
+		blame.Unconnected = release.UnconnectedServices(p.state.Channel, service, reports)
 	}
 	return blame
 }
@@ -100,9 +101,9 @@ func (p *pass) retriesRejections() bool {
 	last, rec := p.state.Progress, p.state.Record
 	hasRejections := len(p.rejected)+len(p.status.memory.RejectedEarlier) > 0
 	if p.state.IsIdle() {
-		return hasRejections || rec != nil && rec.State.Status == run.GivenUp
+		return hasRejections || rec != nil && rec.State.Status == record.GivenUp
 	}
-	return hasRejections && last.IsRunning() && !last.IsTakenBack() && last.State.Status != run.Failed
+	return hasRejections && last.IsRunning() && !last.IsTakenBack() && last.State.Status != record.Failed
 }
 
 // isRejected reports whether the template of a service has a change that was taken back.
@@ -117,13 +118,13 @@ func (f *findings) hasOnlyRejectedChanges() bool {
 }
 
 // describeTakeBack says how and why a release was taken back, such as "aborted: order fails".
-func describeTakeBack(rec *run.Record) string {
+func describeTakeBack(rec *record.Record) string {
 	verb, why := "aborted", rec.State.Why
 	if rec.State.IsRollback() {
 		verb = "rolled back"
 	}
 	for _, c := range slices.Backward(rec.Log) {
-		if c.Input == run.Abort || c.Input == run.Rollback || c.Input == run.GateBad {
+		if c.Input == record.Abort || c.Input == record.Rollback || c.Input == record.GateBad {
 			if why = c.Why; why == "" {
 				verb += " by " + c.By
 			}
@@ -134,13 +135,13 @@ func describeTakeBack(rec *run.Record) string {
 }
 
 // describeRejections returns one text for each release whose changes wait in the templates.
-func describeRejections(all release.Rejections) (texts []string) {
+func describeRejections(all decision.Rejections) (texts []string) {
 	for ; len(all) > 0; all = all.Without(all[0].Release) {
 		var changes []string
 		for _, c := range all {
 			switch {
 			case c.Release != all[0].Release:
-			case release.IsRefusedRemoval(c):
+			case decision.IsRefusedRemoval(c):
 				changes = append(changes, "the removal of "+c.Service+" (it is tried again after the next accepted release)")
 			case c.Version == "":
 				changes = append(changes, "the removal of "+c.Service)

@@ -11,9 +11,9 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/bluegreen-go/bluegreen/control/run"
-	"github.com/bluegreen-go/bluegreen/control/store"
-	"github.com/bluegreen-go/bluegreen/controller/api/v1alpha1"
+	"github.com/bluegreen-go/bluegreen/controller/internal/v1alpha1"
+	"github.com/bluegreen-go/bluegreen/internal/control/release"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -56,7 +56,7 @@ func TestRejectionOutlastsTheControllerAndTheNextRelease(t *testing.T) {
 		}
 		checkReleasedOrder := func(want string) {
 			t.Helper()
-			rec, err := run.NewRunner(store.New(f.nacos)).Get(t.Context(), channelName)
+			rec, err := release.NewRunner(store.New(f.nacos)).Get(t.Context(), channelName)
 			must(t, err)
 			if code := rec.ParsedPlan().Deploy.Controller.To; rec.State.Over() || code["stock"] == "" || !strings.HasPrefix(code[serviceName], want) {
 				t.Fatalf("got a release of %v that is %s, want a running one with stock and order %s", code, rec.State.Status, want)

@@ -11,7 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/bluegreen-go/bluegreen/controller/internal/cluster"
-	"github.com/bluegreen-go/bluegreen/internal/appconfig"
+	"github.com/bluegreen-go/bluegreen/internal/report/appconfig"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 

@@ -9,14 +9,15 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 
-	"github.com/bluegreen-go/bluegreen/control/run"
-	"github.com/bluegreen-go/bluegreen/control/store"
-	"github.com/bluegreen-go/bluegreen/controller/api/v1alpha1"
+	"github.com/bluegreen-go/bluegreen/controller/internal/v1alpha1"
+	"github.com/bluegreen-go/bluegreen/internal/control/release"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
 )
 
 // rollBackByCommand begins a rollback as the command and the panel do: the controller learns of it from Nacos.
 func (s *shop) rollBackByCommand() {
-	_, err := run.NewRunner(store.New(s.nacos)).Submit(s.t.Context(), channelName, run.Rollback, "")
+	_, err := release.NewRunner(store.New(s.nacos)).Submit(s.t.Context(), channelName, record.Rollback, "")
 	must(s.t, err)
 }
 

@@ -11,8 +11,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/bluegreen-go/bluegreen/controller/api/v1alpha1"
 	"github.com/bluegreen-go/bluegreen/controller/internal/cluster"
+	"github.com/bluegreen-go/bluegreen/controller/internal/v1alpha1"
 )
 
 // ServiceMonitors are polled, because a watch needs their kind to be installed.

@@ -13,8 +13,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/source"
 
 	"github.com/bluegreen-go/bluegreen/controller/internal/cluster"
+	"github.com/bluegreen-go/bluegreen/controller/internal/decision"
 	"github.com/bluegreen-go/bluegreen/controller/internal/pods"
-	"github.com/bluegreen-go/bluegreen/controller/internal/release"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -43,9 +43,9 @@ func (p *pass) servingColor(f *cluster.Frontend, how routing) sdk.Color {
 		return sdk.Neutral
 	case p.state == nil:
 	case how == followsEntry:
-		color = release.EntryColor(p.state.Channel, p.state.Progress, color)
+		color = decision.EntryColor(p.state.Channel, p.state.Progress, color)
 	default:
-		color = release.PlainCallerColor(p.state.Channel, p.state.Progress)
+		color = decision.PlainCallerColor(p.state.Channel, p.state.Progress)
 	}
 	if color == sdk.Neutral || f.Target.Colors.Of(color).CountPods(func(pod pods.Pod) bool { return pod.IsReady }) > 0 {
 		return color

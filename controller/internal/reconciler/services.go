@@ -10,11 +10,11 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/bluegreen-go/bluegreen/control/run"
-	"github.com/bluegreen-go/bluegreen/control/timeline"
-	"github.com/bluegreen-go/bluegreen/controller/api/v1alpha1"
 	"github.com/bluegreen-go/bluegreen/controller/internal/cluster"
-	"github.com/bluegreen-go/bluegreen/controller/internal/release"
+	"github.com/bluegreen-go/bluegreen/controller/internal/decision"
+	"github.com/bluegreen-go/bluegreen/controller/internal/v1alpha1"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
+	"github.com/bluegreen-go/bluegreen/internal/control/status/timeline"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -70,10 +70,10 @@ func (p *pass) markTemplate(ctx context.Context, t *template, r templateResult) 
 	return err
 }
 
-func (p *pass) describeServices(table release.Table) []v1alpha1.ServiceStatus {
-	account := p.account
-	if account == nil && p.state.Progress != nil {
-		account = p.state.Record.Timeline(timeline.Input{})
+func (p *pass) describeServices(table decision.Table) []v1alpha1.ServiceStatus {
+	progress := p.account
+	if progress == nil && p.state.Progress != nil {
+		progress = timeline.Of(p.state.Record, timeline.Input{})
 	}
 	rows, templates := []v1alpha1.ServiceStatus{}, slices.Concat(p.templates, p.invalidTemplates)
 	for _, s := range table {
@@ -85,7 +85,7 @@ func (p *pass) describeServices(table release.Table) []v1alpha1.ServiceStatus {
 			Name: s.Name, State: s.State, Running: s.Running, Previous: s.Previous, Wanted: s.Wanted,
 			Interruptions: s.Interruptions, Turn: s.Turn, Message: shorten(p.resultOf(s, t).message),
 		}
-		for _, r := range cmp.Or(account, &timeline.Timeline{}).Services.Rows {
+		for _, r := range cmp.Or(progress, &timeline.Timeline{}).Services.Rows {
 			if r.Name == s.Name && r.To == s.Wanted {
 				row.Calls, row.Failed, row.Verdict, row.Note = r.Calls, r.Failed, string(r.Verdict), r.Note
 			}
@@ -96,7 +96,7 @@ func (p *pass) describeServices(table release.Table) []v1alpha1.ServiceStatus {
 }
 
 // resultOf explains the state of a service to its team. t is nil if the template is deleted.
-func (p *pass) resultOf(s release.Service, t *template) templateResult {
+func (p *pass) resultOf(s decision.Service, t *template) templateResult {
 	switch {
 	case t != nil && t.err != nil:
 		message := "this template is invalid: " + t.err.Error()
@@ -145,24 +145,24 @@ func (t *template) resultOfPods() templateResult {
 	return templateResult{reasonReleased, "both colours run this template"}
 }
 
-func (p *pass) resultOfRelease(s release.Service) templateResult {
+func (p *pass) resultOfRelease(s decision.Service) templateResult {
 	last := p.state.Progress
 	subject := "release " + last.Plan.Release
-	if last.State.Status == run.Failed {
+	if last.State.Status == record.Failed {
 		return templateResult{reasonStopped, subject + " has failed: " + last.State.Why}
 	}
 	message := fmt.Sprintf("%s is %s; version %s has %s%% of the requests", subject, last.Step().Phase, s.Wanted, last.NewCodeShare(p.state.Channel))
 	if s.Wanted == "" {
 		message = fmt.Sprintf("%s is %s; it removes the service", subject, last.Step().Phase)
 	}
-	if last.State.Status == run.Waiting || last.State.Status == run.Paused {
+	if last.State.Status == record.Waiting || last.State.Status == record.Paused {
 		message += "; the release waits for an operator"
 	}
 	return templateResult{reasonReleasing, message}
 }
 
 // describeWait says what a service waits for.
-func (p *pass) describeWait(s release.Service) string {
+func (p *pass) describeWait(s decision.Service) string {
 	switch {
 	case p.isBypassing:
 		return "for the end of the action " + v1alpha1.ActionDeployNow
@@ -192,7 +192,7 @@ func describeRejection(c *v1alpha1.RejectedChange) string {
 	advice := "this template was taken back, and no service is known to be the cause; change or revert the template"
 	switch {
 	case c.Cause == "":
-	case release.IsRefusedRemoval(*c):
+	case decision.IsRefusedRemoval(*c):
 		advice = "the removal was refused; it is tried again after the next accepted release"
 	case c.Cause == c.Service:
 		advice = "this template was taken back for its own fault; fix or revert it"

@@ -14,8 +14,8 @@ import (
 	"k8s.io/client-go/tools/events"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/bluegreen-go/bluegreen/controller/api/v1alpha1"
-	"github.com/bluegreen-go/bluegreen/controller/internal/release"
+	"github.com/bluegreen-go/bluegreen/controller/internal/decision"
+	"github.com/bluegreen-go/bluegreen/controller/internal/v1alpha1"
 )
 
 func (f *fixture) push(tag string) {
@@ -122,7 +122,7 @@ func TestFrequentPushesDelayAReleaseForALimitedTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var c collector
 		for began := time.Now(); ; {
-			s := release.Situation{Templates: release.Code{serviceName: time.Now().String()}}
+			s := decision.Situation{Templates: decision.Code{serviceName: time.Now().String()}}
 			c.isCollected(s, time.Minute)
 			time.Sleep(40 * time.Second)
 			if got, want := c.isCollected(s, time.Minute), time.Since(began) >= maxCollectRounds*time.Minute; got != want {

@@ -15,11 +15,11 @@ import (
 	"k8s.io/client-go/tools/events"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/bluegreen-go/bluegreen/control/gate"
-	"github.com/bluegreen-go/bluegreen/control/run"
-	"github.com/bluegreen-go/bluegreen/control/timeline"
-	"github.com/bluegreen-go/bluegreen/controller/api/v1alpha1"
-	"github.com/bluegreen-go/bluegreen/controller/internal/release"
+	"github.com/bluegreen-go/bluegreen/controller/internal/decision"
+	"github.com/bluegreen-go/bluegreen/controller/internal/v1alpha1"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
+	"github.com/bluegreen-go/bluegreen/internal/control/status/timeline"
+	"github.com/bluegreen-go/bluegreen/internal/control/verdict"
 )
 
 const (
@@ -37,7 +37,7 @@ type statusWriter struct {
 	uid       types.UID
 	warnings  []string
 	incidents map[string]string // the last result of [findings.incidents]
-	memory    release.Memory
+	memory    decision.Memory
 	crd       crdCheck
 }
 
@@ -166,11 +166,11 @@ func (f *findings) fillRelease(s *v1alpha1.ChannelStatus) {
 		}
 	}
 	if ch := f.state.Channel; ch != nil && ch.IsActive() {
-		share := release.TrafficOf(ch)
-		s.Share = fmt.Sprintf("blue=%s%% green=%s%%", share.Blue, release.Whole-share.Blue)
+		share := decision.TrafficOf(ch)
+		s.Share = fmt.Sprintf("blue=%s%% green=%s%%", share.Blue, decision.Whole-share.Blue)
 	}
 	hasFinding := f.health != nil && len(f.health.Findings) > 0
-	if f.usersSuffer() && !hasFinding && s.State != string(run.Aborted) {
+	if f.usersSuffer() && !hasFinding && s.State != string(record.Aborted) {
 		s.Verdict = shorten(f.account.Users.Text.String())
 	} else if f.health != nil {
 		s.Verdict = shorten(f.health.String())
@@ -246,7 +246,7 @@ func (f *findings) progressing(s *v1alpha1.ChannelStatus) metav1.Condition {
 		if len(f.rejected.Without(s.Release)) > 0 {
 			text += "; it leaves out the changes in status.rejected"
 		}
-	case s.Phase == phaseIdle && s.State == string(run.GivenUp):
+	case s.Phase == phaseIdle && s.State == string(record.GivenUp):
 		text = "release " + s.Release + " was taken back, and both colours run the old code"
 	case s.Phase == phaseIdle && s.Release != "":
 		text = "release " + s.Release + " is " + s.State
@@ -262,7 +262,7 @@ func (f *findings) progressing(s *v1alpha1.ChannelStatus) metav1.Condition {
 func (f *findings) describeProgress(s *v1alpha1.ChannelStatus) string {
 	t := f.account
 	if t == nil {
-		t = f.state.Record.Timeline(timeline.Input{})
+		t = timeline.Of(f.state.Record, timeline.Input{})
 	}
 	text := strings.TrimSuffix(fmt.Sprintf("release %s is %s at %s", s.Release, t.State, t.Position()), " at ")
 	if s.Share != "" {
@@ -286,13 +286,13 @@ func (f *findings) healthy(s *v1alpha1.ChannelStatus) metav1.Condition {
 	c := metav1.Condition{Type: v1alpha1.ConditionHealthy, Status: metav1.ConditionUnknown, Reason: "NoVerdict", Message: s.Verdict}
 	last := meta.FindStatusCondition(s.Conditions, v1alpha1.ConditionHealthy)
 	switch {
-	case f.state != nil && f.state.Record != nil && wasAbortedByGate(f.state.Record), f.health != nil && f.health.State == gate.Worse:
+	case f.state != nil && f.state.Record != nil && wasAbortedByGate(f.state.Record), f.health != nil && f.health.State == verdict.Worse:
 		c.Status, c.Reason = metav1.ConditionFalse, "Worse"
 	case f.harm != "":
 		c.Status, c.Reason, c.Message = metav1.ConditionFalse, reasonHarm, f.harm
 	case f.usersSuffer() && f.health == nil: // the cause may be outside the release
-		c.Reason = capitalize(string(gate.Undecided))
-	case f.health != nil && f.health.State == gate.Healthy:
+		c.Reason = capitalize(string(verdict.Undecided))
+	case f.health != nil && f.health.State == verdict.Healthy:
 		c.Status, c.Reason = metav1.ConditionTrue, "Healthy"
 	case f.health != nil:
 		c.Reason = capitalize(string(f.health.State))
@@ -303,12 +303,12 @@ func (f *findings) healthy(s *v1alpha1.ChannelStatus) metav1.Condition {
 }
 
 // wasAbortedByGate reports whether a gate has aborted the code that the release has deployed last.
-func wasAbortedByGate(rec *run.Record) bool {
+func wasAbortedByGate(rec *record.Record) bool {
 	for _, c := range slices.Backward(rec.Log) {
-		if c.Input == run.GateBad && c.Status == run.Aborting {
+		if c.Input == record.GateBad && c.Status == record.Aborting {
 			return true
 		}
-		if c.Input == run.Retry && !rec.State.ReturnsFirstColor() {
+		if c.Input == record.Retry && !rec.State.ReturnsFirstColor() {
 			return false
 		}
 	}
@@ -324,7 +324,7 @@ func (f *findings) ready(s *v1alpha1.ChannelStatus) metav1.Condition {
 		reason = "TakenBack"
 	case f.isCollecting: // the state of the last release is that of earlier templates
 		reason = phaseCollecting
-	case s.State == string(run.Failed) || s.State == string(run.Aborted):
+	case s.State == string(record.Failed) || s.State == string(record.Aborted):
 		reason = capitalize(s.State)
 	case s.Phase == phaseIdle && len(s.Blockers) == 0 && f.runsTemplates && len(f.rejected) == 0:
 		return newCondition(v1alpha1.ConditionReady, true, phaseIdle, "both colours run the templates")

@@ -14,11 +14,11 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/bluegreen-go/bluegreen/control/run"
-	"github.com/bluegreen-go/bluegreen/controller/api/v1alpha1"
 	"github.com/bluegreen-go/bluegreen/controller/internal/cluster"
-	"github.com/bluegreen-go/bluegreen/controller/internal/release"
+	"github.com/bluegreen-go/bluegreen/controller/internal/decision"
 	"github.com/bluegreen-go/bluegreen/controller/internal/session"
+	"github.com/bluegreen-go/bluegreen/controller/internal/v1alpha1"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -40,9 +40,9 @@ func (p *pass) steerRelease(ctx context.Context) error {
 		p.status.memory = p.status.memory.Collect(p.situation())
 	}
 	s := p.situation()
-	table, d := s.Table(), release.Decide(s)
+	table, d := s.Table(), decision.Decide(s)
 	p.status.memory = p.status.memory.Remember(table)
-	p.hasNextChange = slices.ContainsFunc(table, release.Service.HasChange)
+	p.hasNextChange = slices.ContainsFunc(table, decision.Service.HasChange)
 	switch {
 	case d.IsEmpty(), d.Begin != nil && p.plan == nil:
 		return p.continueAfterPods(ctx)
@@ -64,8 +64,8 @@ func (p *pass) steerRelease(ctx context.Context) error {
 }
 
 // situation returns what the pass knows about the services whose changes go through releases.
-func (p *pass) situation() release.Situation {
-	s := release.Situation{Templates: release.Code{}, Colors: p.view.Code(), Memory: p.status.memory, IsChangingMembers: p.isChangingMembers()}
+func (p *pass) situation() decision.Situation {
+	s := decision.Situation{Templates: decision.Code{}, Colors: p.view.Code(), Memory: p.status.memory, IsChangingMembers: p.isChangingMembers()}
 	if p.state != nil {
 		s.Last, s.Faulty = p.state.Progress, session.FaultyServices(p.view, p.state)
 	}
@@ -103,15 +103,15 @@ func (p *pass) isChangingMembers() bool {
 }
 
 // takeBack gives the last release the input of a decision.
-func (p *pass) takeBack(ctx context.Context, d release.Decision) error {
+func (p *pass) takeBack(ctx context.Context, d decision.Decision) error {
 	why, before, last := "the templates have changed", p.status.memory, p.state.Progress
 	switch {
 	case len(d.Interrupters) > 0:
 		why = "the template of " + strings.Join(d.Interrupters, ", ") + " has changed"
-	case d.Input == run.Pause:
+	case d.Input == record.Pause:
 		why = "another release must replace this one"
 	}
-	p.status.memory = before.After(d, last, func(service string) release.Blame {
+	p.status.memory = before.After(d, last, func(service string) decision.Blame {
 		return p.blameService(ctx, service, "replaced after it had failed: "+last.State.Why)
 	})
 	// A controller that starts after the input would otherwise reject the whole release. Without the status, that is the
@@ -121,7 +121,7 @@ func (p *pass) takeBack(ctx context.Context, d release.Decision) error {
 	if err != nil {
 		p.status.memory.History = before.History
 	}
-	if errors.Is(err, run.ErrIllegal) { // a gate or an operator may have been faster
+	if errors.Is(err, record.ErrIllegal) { // a gate or an operator may have been faster
 		p.status.memory = before
 	}
 	p.findRejected()
@@ -129,12 +129,12 @@ func (p *pass) takeBack(ctx context.Context, d release.Decision) error {
 }
 
 // begin stores the revisions of the templates, and then the release.
-func (p *pass) begin(ctx context.Context, s release.Situation, d release.Decision) error {
+func (p *pass) begin(ctx context.Context, s decision.Situation, d decision.Decision) error {
 	ch := p.state.Channel
 	if ch == nil {
 		return nil // changeMembers creates it first
 	}
-	change := release.ChangeOf(s, d.Begin, ch, p.plan.First)
+	change := decision.ChangeOf(s, d.Begin, ch, p.plan.First)
 	// The controller gives the serving colour all replicas. It cannot do that for a service that an operator has added.
 	change.SkipsLoadTest = d.IsRevert && !slices.ContainsFunc(ch.Services, func(name string) bool { return p.view.Services[name] == nil })
 	for _, t := range slices.Concat(p.templates, p.invalidTemplates) {
@@ -155,7 +155,7 @@ func (p *pass) begin(ctx context.Context, s release.Situation, d release.Decisio
 		return err
 	}
 	name := time.Now().UTC().Format("20060102-150405")
-	text, err := release.PlanText(p.object, name, change)
+	text, err := decision.PlanText(p.object, name, change)
 	begin := p.session.Runner.Replace
 	if d.IsRevert {
 		begin = p.session.Runner.Revert
@@ -176,10 +176,10 @@ func (p *pass) continueAfterPods(ctx context.Context) error {
 	if !p.state.Progress.IsRunning() || !session.CanContinue(p.view, p.state) {
 		return nil
 	}
-	return p.say(ctx, run.Retry, "the pods are ready")
+	return p.say(ctx, record.Retry, "the pods are ready")
 }
 
-func (p *pass) say(ctx context.Context, in run.Input, why string) error {
+func (p *pass) say(ctx context.Context, in record.Input, why string) error {
 	if _, err := p.session.Runner.Submit(ctx, p.object.Name, in, why); err != nil {
 		return err
 	}
@@ -208,18 +208,18 @@ func (p *pass) handleAction(ctx context.Context) error {
 	}
 	// The log shows whether a controller has handled this annotation and was killed before it removed it.
 	mark := "annotation in resource version " + p.object.ResourceVersion
-	in, rec := run.Input(text), p.state.Record
+	in, rec := record.Input(text), p.state.Record
 	var err error
 	switch {
-	case !slices.Contains(run.OperatorInputs, in):
-		err = fmt.Errorf("%w: want %s or one of %v", run.ErrIllegal, v1alpha1.ActionDeployNow, run.OperatorInputs)
-	case in == run.Retry && p.retriesRejections():
+	case !slices.Contains(record.OperatorInputs, in):
+		err = fmt.Errorf("%w: want %s or one of %v", record.ErrIllegal, v1alpha1.ActionDeployNow, record.OperatorInputs)
+	case in == record.Retry && p.retriesRejections():
 		p.status.memory, p.rejected = p.status.memory.Retry(p.state.Progress), nil // the next release has the same templates again
 		err = p.status.storeMemory(ctx, p.object)
 	case rec == nil:
-		err = fmt.Errorf("%w: the channel has had no release", run.ErrIllegal)
-	case slices.ContainsFunc(rec.Log, func(c run.Change) bool { return strings.HasSuffix(c.Why, mark) }):
-	case in == run.Rollback:
+		err = fmt.Errorf("%w: the channel has had no release", record.ErrIllegal)
+	case slices.ContainsFunc(rec.Log, func(c record.Change) bool { return strings.HasSuffix(c.Why, mark) }):
+	case in == record.Rollback:
 		if err = p.suspendAdoptions(ctx); err != nil {
 			break
 		}
@@ -227,7 +227,7 @@ func (p *pass) handleAction(ctx context.Context) error {
 	default:
 		err = p.say(ctx, in, "an operator has asked for it with the "+mark)
 	}
-	if errors.Is(err, run.ErrIllegal) {
+	if errors.Is(err, record.ErrIllegal) {
 		p.status.emit(p.object, corev1.EventTypeWarning, "ActionRefused", fmt.Sprintf("action %q: %v", text, err))
 	} else if err != nil {
 		return fmt.Errorf("action %s: %w", text, err)

@@ -10,8 +10,8 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/bluegreen-go/bluegreen/controller/api/v1alpha1"
 	"github.com/bluegreen-go/bluegreen/controller/internal/pods"
+	"github.com/bluegreen-go/bluegreen/controller/internal/v1alpha1"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 

@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"github.com/bluegreen-go/bluegreen/controller/internal/cluster"
-	"github.com/bluegreen-go/bluegreen/controller/internal/release"
+	"github.com/bluegreen-go/bluegreen/controller/internal/decision"
 	"github.com/bluegreen-go/bluegreen/controller/internal/session"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -56,9 +56,9 @@ func (p *pass) applyColors(ctx context.Context) error {
 // wantedCode returns the code of a colour that the runner does not deploy now. It changes only when an abort
 // takes a deployment back. A Deployment that a user has deleted is created again: with the code of
 // the release, or otherwise with the code of the other colour.
-func (p *pass) wantedCode(color sdk.Color) release.Code {
+func (p *pass) wantedCode(color sdk.Color) decision.Code {
 	running := p.view.Code()
-	code := release.Code{}
+	code := decision.Code{}
 	switch {
 	case p.state == nil, p.isBypassing:
 	case p.state.Progress.IsRunning():
@@ -97,7 +97,7 @@ func (p *pass) findUnpinnedImages() {
 }
 
 func (p *pass) limitBudgets(ctx context.Context) error {
-	return p.scope.LimitBudgets(ctx, p.view, release.TrafficOf(cmp.Or(p.state, &session.State{}).Channel))
+	return p.scope.LimitBudgets(ctx, p.view, decision.TrafficOf(cmp.Or(p.state, &session.State{}).Channel))
 }
 
 // prune deletes the revisions that neither run nor are needed for a rollback. Without the record of a

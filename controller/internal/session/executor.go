@@ -8,15 +8,17 @@ import (
 	"strings"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/control/plan"
-	"github.com/bluegreen-go/bluegreen/control/run"
 	"github.com/bluegreen-go/bluegreen/controller/internal/cluster"
+	"github.com/bluegreen-go/bluegreen/controller/internal/decision"
 	"github.com/bluegreen-go/bluegreen/controller/internal/policy"
-	"github.com/bluegreen-go/bluegreen/controller/internal/release"
+	"github.com/bluegreen-go/bluegreen/internal/control/plan"
+	"github.com/bluegreen-go/bluegreen/internal/control/release"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/observe"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// executor implements [run.Controller]. It only waits: the reconciler writes all objects.
+// executor implements [release.Controller]. It only waits: the reconciler writes all objects.
 type executor struct {
 	session    *Session
 	scope      *cluster.Scope
@@ -35,14 +37,14 @@ type noPodsError struct{}
 
 func (noPodsError) Error() string { return "pods are missing" }
 
-// FailureCause returns the value for [run.Change.Cause].
+// FailureCause returns the value for [record.Change.Cause].
 func (noPodsError) FailureCause() string { return "no-pods" }
 
 // hasFailedForPods reports whether the release has stopped with [errNoPods].
-func hasFailedForPods(rec *run.Record) bool {
+func hasFailedForPods(rec *record.Record) bool {
 	for _, c := range slices.Backward(rec.Log) {
 		switch {
-		case c.Input == run.Override, c.Input == run.Shift:
+		case c.Input == record.Override, c.Input == record.Shift:
 		case c.Cause == "": // records of earlier versions have only the text
 			return strings.Contains(c.Why, errNoPods.Error())
 		default:
@@ -52,10 +54,10 @@ func hasFailedForPods(rec *run.Record) bool {
 	return false
 }
 
-// Check implements [run.Controller]. Others may write to Nacos, so a stored plan needs the same
+// Check implements [release.Controller]. Others may write to Nacos, so a stored plan needs the same
 // check as the plan of an object.
-func (e *executor) Check(rec *run.Record) error {
-	if release.ProgressOf(rec, e.object) == nil {
+func (e *executor) Check(rec *record.Record) error {
+	if decision.ProgressOf(rec, e.object) == nil {
 		return fmt.Errorf("release %s was not begun by the controller of %s", rec.Release(), e.object)
 	}
 	if err := e.policy.CheckPlan(e.scope.Namespace, rec.ParsedPlan()); err != nil {
@@ -64,9 +66,9 @@ func (e *executor) Check(rec *run.Record) error {
 	return nil
 }
 
-var _ run.OutageReporter = (*executor)(nil)
+var _ observe.OutageReporter = (*executor)(nil)
 
-// DownServices implements [run.OutageReporter].
+// DownServices implements [observe.OutageReporter].
 func (e *executor) DownServices(ctx context.Context) (down sdk.PerColor[[]string], err error) {
 	v, err := e.scope.Read(ctx)
 	if err != nil {
@@ -82,8 +84,8 @@ func (e *executor) DownServices(ctx context.Context) (down sdk.PerColor[[]string
 	return down, nil
 }
 
-// Prepare implements [run.Controller].
-func (e *executor) Prepare(ctx context.Context, rec *run.Record) error {
+// Prepare implements [release.Controller].
+func (e *executor) Prepare(ctx context.Context, rec *record.Record) error {
 	ctx, cancel := context.WithTimeout(ctx, rec.ParsedPlan().Deploy.Timeout)
 	defer cancel()
 	return e.await(ctx, func(v *cluster.View, s *State) ([]cluster.Shortage, error) {
@@ -129,12 +131,12 @@ func (e *executor) unreported(ctx context.Context, v *cluster.View, s *State, co
 	return all, nil
 }
 
-// Deploy implements [run.Deployer].
-func (e *executor) Deploy(ctx context.Context, d run.Deployment) error {
+// Deploy implements [steps.Deployer].
+func (e *executor) Deploy(ctx context.Context, d record.Deployment) error {
 	defer e.deployment.set(nil)
 	return e.await(ctx, func(v *cluster.View, s *State) ([]cluster.Shortage, error) {
 		code := d.Versions
-		if d.Restore { // see [release.Progress.LimitRollback]
+		if d.Restore { // see [decision.Progress.LimitRollback]
 			code = s.Progress.Old()
 		}
 		e.deployment.set(&Deployment{Color: d.Color, Code: code})
@@ -145,7 +147,7 @@ func (e *executor) Deploy(ctx context.Context, d run.Deployment) error {
 // await blocks until check finds no shortage. It returns an error at once if pods are stuck.
 func (e *executor) await(ctx context.Context, check func(*cluster.View, *State) ([]cluster.Shortage, error)) error {
 	reason := "no time was left"
-	defer run.ReportWait(ctx, "")
+	defer release.ReportWait(ctx, "")
 	for {
 		shortages, err := e.poll(ctx, check)
 		if i := slices.IndexFunc(shortages, func(s cluster.Shortage) bool { return s.IsStuck }); i >= 0 {
@@ -156,7 +158,7 @@ func (e *executor) await(ctx context.Context, check func(*cluster.View, *State) 
 			return nil
 		case err == nil:
 			reason = shortages[0].Text
-			run.ReportWait(ctx, reason)
+			release.ReportWait(ctx, reason)
 		case ctx.Err() == nil:
 			reason = err.Error()
 		}
@@ -210,7 +212,7 @@ func isOldCodeDegraded(v *cluster.View, s *State, color sdk.Color, shortage clus
 
 // deploymentShortages returns the shortages that block a deployment. Old code that was down before
 // the release need not come up.
-func deploymentShortages(v *cluster.View, s *State, color sdk.Color, code release.Code) []cluster.Shortage {
+func deploymentShortages(v *cluster.View, s *State, color sdk.Color, code decision.Code) []cluster.Shortage {
 	return slices.DeleteFunc(v.Shortages(color, code, s.Scale()), func(shortage cluster.Shortage) bool {
 		_, wasDown := s.Record.Facts.Down[shortage.Service]
 		return wasDown && code[shortage.Service] == s.Progress.Old()[shortage.Service] || isOldCodeDegraded(v, s, color, shortage)
@@ -221,7 +223,7 @@ func deploymentShortages(v *cluster.View, s *State, color sdk.Color, code releas
 // now. So a release goes on by itself after an image was pushed late, or a node was added.
 func CanContinue(v *cluster.View, s *State) bool {
 	p := s.Progress
-	if p.State.Status != run.Failed || !hasFailedForPods(s.Record) {
+	if p.State.Status != record.Failed || !hasFailedForPods(s.Record) {
 		return false
 	}
 	if step := p.Step(); step.Kind == plan.DeployTo {

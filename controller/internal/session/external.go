@@ -6,7 +6,7 @@ import (
 	"net"
 	"strings"
 
-	"github.com/bluegreen-go/bluegreen/internal/instancelist"
+	"github.com/bluegreen-go/bluegreen/internal/report/instancelist"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 

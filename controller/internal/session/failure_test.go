@@ -6,19 +6,19 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/bluegreen-go/bluegreen/control/plan"
-	"github.com/bluegreen-go/bluegreen/control/run"
-	"github.com/bluegreen-go/bluegreen/control/store"
-	"github.com/bluegreen-go/bluegreen/controller/api/v1alpha1"
 	"github.com/bluegreen-go/bluegreen/controller/internal/cluster"
+	"github.com/bluegreen-go/bluegreen/controller/internal/decision"
 	"github.com/bluegreen-go/bluegreen/controller/internal/pods"
-	"github.com/bluegreen-go/bluegreen/controller/internal/release"
+	"github.com/bluegreen-go/bluegreen/controller/internal/v1alpha1"
+	"github.com/bluegreen-go/bluegreen/internal/control/plan"
+	"github.com/bluegreen-go/bluegreen/internal/control/preflight/difference"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 func TestFailedStepNamesOnlyServicesWithAFaultOfTheirOwn(t *testing.T) {
-	change := release.Change{From: release.Code{"order": "v1", "price": "v1"}, To: release.Code{"order": "v2"}}
-	text, err := release.PlanText(&v1alpha1.Channel{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "checkout"}}, "r1", change)
+	change := decision.Change{From: decision.Code{"order": "v1", "price": "v1"}, To: decision.Code{"order": "v2"}}
+	text, err := decision.PlanText(&v1alpha1.Channel{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "checkout"}}, "r1", change)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -39,8 +39,8 @@ func TestFailedStepNamesOnlyServicesWithAFaultOfTheirOwn(t *testing.T) {
 		"removed, but still used": {refusal: "order refers to it", want: []string{"price"}},
 	} {
 		v := &cluster.View{Services: map[string]*cluster.Service{"order": {Colors: sdk.Both(&cluster.Deployment{Pods: []pods.Pod{c.pod}})}}}
-		s := &State{Record: &run.Record{}, Progress: &release.Progress{Plan: p, State: run.State{Status: run.Failed, At: opening}}}
-		s.Record.Facts.Differences = []store.Difference{{Service: "price", Refusal: c.refusal}}
+		s := &State{Record: &record.Record{}, Progress: &decision.Progress{Plan: p, State: record.State{Status: record.Failed, At: opening}}}
+		s.Record.Facts.Differences = []difference.Difference{{Service: "price", Refusal: c.refusal}}
 		if got := FaultyServices(v, s); !slices.Equal(got, c.want) {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}

@@ -14,15 +14,16 @@ import (
 	"sync"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/control/given"
-	"github.com/bluegreen-go/bluegreen/control/run"
-	"github.com/bluegreen-go/bluegreen/control/store"
-	"github.com/bluegreen-go/bluegreen/control/view"
 	"github.com/bluegreen-go/bluegreen/controller/internal/cluster"
+	"github.com/bluegreen-go/bluegreen/controller/internal/decision"
 	"github.com/bluegreen-go/bluegreen/controller/internal/policy"
-	"github.com/bluegreen-go/bluegreen/controller/internal/release"
-	"github.com/bluegreen-go/bluegreen/internal/reportread"
-	"github.com/bluegreen-go/bluegreen/mq/handover"
+	"github.com/bluegreen-go/bluegreen/internal/control/plan/given"
+	"github.com/bluegreen-go/bluegreen/internal/control/release"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
+	"github.com/bluegreen-go/bluegreen/internal/control/status"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/report/reportread"
+	"github.com/bluegreen-go/bluegreen/internal/rocketmq/handover"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -38,8 +39,8 @@ type Config struct {
 // Session is the connection of one object. Only the reconciler of the object may call its methods.
 type Session struct {
 	Store   *store.Store
-	Runner  *run.Runner
-	Watcher *view.Watcher
+	Runner  *release.Runner
+	Watcher *status.Watcher
 	// Commands has those that the plan of the object has had since the session began. The runner executes no others.
 	Commands given.Set
 
@@ -65,18 +66,18 @@ func New(cfg Config, scope *cluster.Scope) *Session {
 	s.Store = store.New(cfg.Backend, append(slices.Clip(cfg.StoreOptions),
 		store.WithAuthor(author), store.WithInventory(inventory))...)
 	s.executor = &executor{session: s, scope: scope, policy: cfg.Policy, object: object}
-	s.Watcher = view.NewWatcher(s.Store, scope.Channel)
-	s.Runner = run.NewRunner(s.Store, run.WithAuthor(author), run.WithController(s.executor), run.WithLogger(log), run.WithPanelURL(cfg.PanelURL),
-		run.WithMigration(handover.Migrate), run.WithCommands(&s.Commands))
+	s.Watcher = status.NewWatcher(s.Store, scope.Channel)
+	s.Runner = release.NewRunner(s.Store, release.WithAuthor(author), release.WithController(s.executor), release.WithLogger(log), release.WithPanelURL(cfg.PanelURL),
+		release.WithMigration(handover.Migrate), release.WithCommands(&s.Commands))
 	return s
 }
 
 // State is the state of a channel in Nacos.
 type State struct {
-	Channel *sdk.Channel // nil: it does not exist
-	Record  *run.Record  // of the last release; nil: there was none
+	Channel *sdk.Channel   // nil: it does not exist
+	Record  *record.Record // of the last release; nil: there was none
 	// Progress is nil unless the last release is the controller's.
-	Progress *release.Progress
+	Progress *decision.Progress
 }
 
 // IsIdle reports whether no release runs, of the controller or of an operator.
@@ -96,14 +97,14 @@ func (s *State) Scale() cluster.Scale {
 func (s *Session) Read(ctx context.Context, v *cluster.View) (*State, error) {
 	channel := s.executor.scope.Channel
 	rec, err := s.Runner.Get(ctx, channel)
-	if err != nil && !errors.Is(err, run.ErrNoRelease) {
+	if err != nil && !errors.Is(err, record.ErrNoRelease) {
 		return nil, err
 	}
 	doc, err := s.Store.Document(ctx, channel)
 	if err != nil && !errors.Is(err, store.ErrNotFound) {
 		return nil, err
 	}
-	progress := release.ProgressOf(rec, s.executor.object)
+	progress := decision.ProgressOf(rec, s.executor.object)
 	if v != nil {
 		progress = progress.LimitRollback(v.Code(), doc.Channel)
 	}
@@ -112,7 +113,7 @@ func (s *Session) Read(ctx context.Context, v *cluster.View) (*State, error) {
 
 // KeepRunning starts the runner, unless it runs already. It returns an error instead if the
 // installation does not allow the plan of the release.
-func (s *Session) KeepRunning(rec *run.Record) error {
+func (s *Session) KeepRunning(rec *record.Record) error {
 	if err := s.executor.Check(rec); err != nil {
 		return err
 	}
@@ -147,7 +148,7 @@ func (s *Session) Close() {
 // Deployment is the request of the runner to give a drained colour other code.
 type Deployment struct {
 	Color sdk.Color
-	Code  release.Code
+	Code  decision.Code
 }
 
 // WithDeployment calls f with the deployment that is in progress, or with nil. The deployment does

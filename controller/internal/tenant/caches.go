@@ -18,7 +18,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/manager"
 
-	"github.com/bluegreen-go/bluegreen/controller/api/v1alpha1"
+	"github.com/bluegreen-go/bluegreen/controller/internal/v1alpha1"
 )
 
 // Caches has the caches of all namespaces. Its methods may be called concurrently.

@@ -9,7 +9,7 @@ import (
 
 	nacosgrpc "github.com/nacos-group/nacos-sdk-go/v2/api/grpc"
 
-	"github.com/bluegreen-go/bluegreen/internal/wake"
+	"github.com/bluegreen-go/bluegreen/internal/wait/wake"
 )
 
 // Conn describes a client's gRPC connection.

@@ -12,7 +12,7 @@ import (
 )
 
 // updateTopic creates a topic or changes its queues.
-func (b *Broker) updateTopic(_ peer, c *Command) *Command {
+func (b *Broker) updateTopic(_ peer, c *remoting.Command) *remoting.Command {
 	name := c.Fields["topic"]
 	if !isValidName(name) {
 		return errorAnswer(remoting.CodeInvalidParameter, "the topic[%s] has an illegal name", name)
@@ -32,7 +32,7 @@ func (b *Broker) updateTopic(_ peer, c *Command) *Command {
 }
 
 // deleteTopic deletes a topic with its queues and the offsets for them.
-func (b *Broker) deleteTopic(_ peer, c *Command) *Command {
+func (b *Broker) deleteTopic(_ peer, c *remoting.Command) *remoting.Command {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	name := c.Fields["topic"]
@@ -49,7 +49,7 @@ func (b *Broker) deleteTopic(_ peer, c *Command) *Command {
 }
 
 // checkClientSubscription returns an error for a subscription with which pulls would be refused.
-func (b *Broker) checkClientSubscription(_ peer, c *Command) *Command {
+func (b *Broker) checkClientSubscription(_ peer, c *remoting.Command) *remoting.Command {
 	var req struct {
 		Subscription subscription `json:"subscriptionData"`
 	}
@@ -63,7 +63,7 @@ func (b *Broker) checkClientSubscription(_ peer, c *Command) *Command {
 }
 
 // getConfig returns the settings that clients may read.
-func (b *Broker) getConfig(peer, *Command) *Command {
+func (b *Broker) getConfig(peer, *remoting.Command) *remoting.Command {
 	a := newAnswer(remoting.CodeSuccess)
 	var levels []string
 	for _, d := range b.opts.Delays {
@@ -76,7 +76,7 @@ func (b *Broker) getConfig(peer, *Command) *Command {
 }
 
 // runtimeInfo returns the values that consoles show for a broker.
-func (b *Broker) runtimeInfo(peer, *Command) *Command {
+func (b *Broker) runtimeInfo(peer, *remoting.Command) *remoting.Command {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	put, earliest := strconv.Itoa(len(b.commitLog)), b.clock.now().UnixMilli()
@@ -97,7 +97,7 @@ func (b *Broker) runtimeInfo(peer, *Command) *Command {
 
 // answerNoStats answers requests for rates with an error. The server measures none. A real broker gives
 // the same answer for unused items.
-func answerNoStats(_ peer, c *Command) *Command {
+func answerNoStats(_ peer, c *remoting.Command) *remoting.Command {
 	return errorAnswer(remoting.CodeSystemError, "The stats <%s> <%s> not exist", c.Fields["statsName"], c.Fields["statsKey"])
 }
 
@@ -119,7 +119,7 @@ func (t *topic) settings() topicSettings {
 	}
 }
 
-func (b *Broker) getTopic(_ peer, c *Command) *Command {
+func (b *Broker) getTopic(_ peer, c *remoting.Command) *remoting.Command {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	t := b.topics[c.Fields["topic"]]
@@ -129,7 +129,7 @@ func (b *Broker) getTopic(_ peer, c *Command) *Command {
 	return jsonAnswer(t.settings())
 }
 
-func (b *Broker) getTopics(peer, *Command) *Command {
+func (b *Broker) getTopics(peer, *remoting.Command) *remoting.Command {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	table := map[string]topicSettings{}

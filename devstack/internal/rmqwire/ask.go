@@ -11,13 +11,13 @@ import (
 const clientRequestTimeout = 10 * time.Second
 
 // getConsumerRunningInfo requests status information from a consumer.
-func (b *Broker) getConsumerRunningInfo(p peer, c *Command) *Command {
+func (b *Broker) getConsumerRunningInfo(p peer, c *remoting.Command) *remoting.Command {
 	return b.forwardToMember(p, c, nil)
 }
 
 // consumeDirectly makes a consumer handle a stored message at once. Consoles use this to test a
 // consumer or to deliver a message again. The answer contains the consumer's result.
-func (b *Broker) consumeDirectly(p peer, c *Command) *Command {
+func (b *Broker) consumeDirectly(p peer, c *remoting.Command) *remoting.Command {
 	m := b.messageByID(c.Fields["msgId"])
 	if m == nil {
 		return errorAnswer(remoting.CodeSystemError, "no message %s", c.Fields["msgId"])
@@ -26,7 +26,7 @@ func (b *Broker) consumeDirectly(p peer, c *Command) *Command {
 }
 
 // forwardToMember forwards a request to the group member that it names, and returns the member's answer.
-func (b *Broker) forwardToMember(p peer, c *Command, body []byte) *Command {
+func (b *Broker) forwardToMember(p peer, c *remoting.Command, body []byte) *remoting.Command {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	group, client := c.Fields["consumerGroup"], c.Fields["clientId"]
@@ -36,8 +36,8 @@ func (b *Broker) forwardToMember(p peer, c *Command, body []byte) *Command {
 	}
 	fields := maps.Clone(c.Fields)
 	fields["brokerName"] = b.name
-	request := &Command{Code: c.Code, Language: remoting.Language, Version: remoting.Version, Fields: fields, Body: body}
-	forget := to.request(request, func(a *Command) { p.reply(c, a) })
+	request := &remoting.Command{Code: c.Code, Language: remoting.Language, Version: remoting.Version, Fields: fields, Body: body}
+	forget := to.request(request, func(a *remoting.Command) { p.reply(c, a) })
 	b.clock.schedule(b.clock.now().Add(clientRequestTimeout), func() {
 		if forget() {
 			p.reply(c, errorAnswer(remoting.CodeConsumeTimeout, "consumer <%s> <%s> Timeout", group, client))

@@ -150,7 +150,7 @@ func (t *topic) getOrCreateQueue(id int) *queue {
 }
 
 // findQueue returns the queue that a request names, or nil if it does not exist.
-func (b *Broker) findQueue(c *Command) (*queue, queueKey) {
+func (b *Broker) findQueue(c *remoting.Command) (*queue, queueKey) {
 	key := queueKey{c.Fields["topic"], int(c.Number("queueId"))}
 	t := b.topics[key.topic]
 	if t == nil || key.queue < 0 || key.queue >= len(t.queues) {

@@ -20,16 +20,18 @@ type fakePeer struct {
 
 	mu            sync.Mutex
 	notifications int
-	replies       []*Command
+	replies       []*remoting.Command
 }
 
 func (p *fakePeer) isAlive() bool { return !p.isClosed }
 func (p *fakePeer) addr() string  { return "127.0.0.1:1" }
 func (p *fakePeer) disconnect()   {}
 
-func (p *fakePeer) request(*Command, func(*Command)) func() bool { return func() bool { return false } }
+func (p *fakePeer) request(*remoting.Command, func(*remoting.Command)) func() bool {
+	return func() bool { return false }
+}
 
-func (p *fakePeer) send(*Command) {
+func (p *fakePeer) send(*remoting.Command) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.notifications++
@@ -42,14 +44,14 @@ func (p *fakePeer) countNotifications() int {
 	return p.notifications
 }
 
-func (p *fakePeer) reply(_, a *Command) {
+func (p *fakePeer) reply(_, a *remoting.Command) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.replies = append(p.replies, a)
 }
 
 // answers returns the answers that arrived after the call.
-func (p *fakePeer) answers() []*Command {
+func (p *fakePeer) answers() []*remoting.Command {
 	synctest.Wait()
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -80,16 +82,16 @@ func withTestBroker(t *testing.T, opts Options, test func(testBroker)) {
 	})
 }
 
-func (b testBroker) call(p peer, code int, fields map[string]string, body []byte) *Command {
+func (b testBroker) call(p peer, code int, fields map[string]string, body []byte) *remoting.Command {
 	b.t.Helper()
 	h := b.handlers()[code]
 	if h == nil {
-		b.t.Fatalf("no handler for %s", RequestName(code))
+		b.t.Fatalf("no handler for %s", remoting.RequestName(code))
 	}
-	return h(p, &Command{Code: code, Fields: fields, Body: body})
+	return h(p, &remoting.Command{Code: code, Fields: fields, Body: body})
 }
 
-func (b testBroker) send(topic, body, properties string) *Command {
+func (b testBroker) send(topic, body, properties string) *remoting.Command {
 	b.t.Helper()
 	return b.call(&fakePeer{}, remoting.ReqSendMessage, map[string]string{
 		"topic": topic, "queueId": "0", "properties": properties, "defaultTopic": defaultTopic, "defaultTopicQueueNums": "2",
@@ -113,7 +115,7 @@ func (b testBroker) sendHeartbeat(p peer, client, group string, topics ...string
 	}
 }
 
-func (b testBroker) pullAtOffset(p peer, offset int64, flags int, subscription string) *Command {
+func (b testBroker) pullAtOffset(p peer, offset int64, flags int, subscription string) *remoting.Command {
 	b.t.Helper()
 	return b.call(p, remoting.ReqPullMessage, map[string]string{
 		"consumerGroup": "g", "topic": "orders", "queueId": "0", "queueOffset": strconv.FormatInt(offset, 10),

@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/wake"
+	"github.com/bluegreen-go/bluegreen/internal/wait/wake"
 )
 
 // clock is the server's own clock: the machine's clock plus an offset that tests can change. Its

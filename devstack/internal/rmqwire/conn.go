@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
-	"github.com/bluegreen-go/bluegreen/internal/wake"
+	"github.com/bluegreen-go/bluegreen/internal/wait/wake"
 )
 
 // writeTimeout is the time after which a connection is closed if the client does not read.
@@ -24,13 +24,13 @@ const tlsHandshakeByte = 0x16
 type peer interface {
 	// send queues a request of the broker. It never blocks, and it does not report whether the
 	// client is still connected.
-	send(c *Command)
+	send(c *remoting.Command)
 	// request queues a request that expects an answer, and passes the answer to answered. The request
 	// ends without an answer if the connection ends or if the caller calls forget. forget reports
 	// whether the request was still pending.
-	request(c *Command, answered func(*Command)) (forget func() bool)
+	request(c *remoting.Command, answered func(*remoting.Command)) (forget func() bool)
 	// reply queues the answer to a request, in the same way as send.
-	reply(request, answer *Command)
+	reply(request, answer *remoting.Command)
 	// isAlive reports whether the connection is open.
 	isAlive() bool
 	// addr returns the client's address.
@@ -141,8 +141,8 @@ type conn struct {
 	socket   net.Conn
 
 	mu              sync.Mutex
-	sendQueue       []*Command
-	pendingRequests map[int32]func(*Command) // requests that the client has not answered yet
+	sendQueue       []*remoting.Command
+	pendingRequests map[int32]func(*remoting.Command) // requests that the client has not answered yet
 	lastRequestID   int32
 	wake            wake.Signal // signals that the queue has changed
 	closeOnce       sync.Once
@@ -160,7 +160,7 @@ func (c *conn) isAlive() bool {
 	}
 }
 
-func (c *conn) send(cmd *Command) {
+func (c *conn) send(cmd *remoting.Command) {
 	c.mu.Lock()
 	c.sendQueue = append(c.sendQueue, cmd)
 	c.mu.Unlock()
@@ -237,12 +237,12 @@ func (c *conn) writeLoop() {
 	}
 }
 
-func (c *conn) request(cmd *Command, answered func(*Command)) (forget func() bool) {
+func (c *conn) request(cmd *remoting.Command, answered func(*remoting.Command)) (forget func() bool) {
 	c.mu.Lock()
 	c.lastRequestID++
 	cmd.Opaque = c.lastRequestID
 	if c.pendingRequests == nil {
-		c.pendingRequests = map[int32]func(*Command){}
+		c.pendingRequests = map[int32]func(*remoting.Command){}
 	}
 	c.pendingRequests[cmd.Opaque] = answered
 	c.mu.Unlock()
@@ -251,7 +251,7 @@ func (c *conn) request(cmd *Command, answered func(*Command)) (forget func() boo
 }
 
 // takeAnswerCallback removes and returns the function that waits for the answer to a request.
-func (c *conn) takeAnswerCallback(opaque int32) func(*Command) {
+func (c *conn) takeAnswerCallback(opaque int32) func(*remoting.Command) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	answered := c.pendingRequests[opaque]
@@ -259,7 +259,7 @@ func (c *conn) takeAnswerCallback(opaque int32) func(*Command) {
 	return answered
 }
 
-func (c *conn) takeSendQueue() []*Command {
+func (c *conn) takeSendQueue() []*remoting.Command {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	queue := c.sendQueue

@@ -7,7 +7,7 @@ import (
 )
 
 // dispatch handles one request. It applies the faults first and then calls the handler.
-func (s *Server) dispatch(c *conn, cmd *Command) {
+func (s *Server) dispatch(c *conn, cmd *remoting.Command) {
 	a, cut := s.faults.intercept(cmd, c.describe)
 	switch {
 	case cut:
@@ -19,7 +19,7 @@ func (s *Server) dispatch(c *conn, cmd *Command) {
 	}
 	h := c.listener.handlers[cmd.Code]
 	if h == nil {
-		what := RequestName(cmd.Code)
+		what := remoting.RequestName(cmd.Code)
 		s.opts.Logger.Warn("the development RocketMQ does not support this request type", "code", what)
 		if s.opts.Unknown != nil {
 			s.opts.Unknown(what)
@@ -41,7 +41,7 @@ func (c *conn) describe() Conn {
 }
 
 // reply implements [peer]. It applies the faults for answers.
-func (c *conn) reply(request, a *Command) {
+func (c *conn) reply(request, a *remoting.Command) {
 	if request.IsOneWay() {
 		return
 	}
@@ -59,7 +59,7 @@ func (c *conn) reply(request, a *Command) {
 }
 
 // sendDelayedAnswer sends an answer after its delay, or when the test ends the delay.
-func (s *Server) sendDelayedAnswer(c *conn, code int, a *Command) {
+func (s *Server) sendDelayedAnswer(c *conn, code int, a *remoting.Command) {
 	begin := time.Now()
 	for {
 		d, changed := s.faults.answerDelay(code)

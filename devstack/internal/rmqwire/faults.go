@@ -4,6 +4,8 @@ import (
 	"maps"
 	"sync"
 	"time"
+
+	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
 )
 
 // Conn describes a connection to a broker or to the name server.
@@ -75,7 +77,7 @@ func newFaults() *faults {
 
 // intercept returns the answer if a fault replaces the handler. cut reports whether to close the
 // connection instead.
-func (f *faults) intercept(c *Command, from func() Conn) (a *Command, cut bool) {
+func (f *faults) intercept(c *remoting.Command, from func() Conn) (a *remoting.Command, cut bool) {
 	if control := f.controlFunc(c.Code); control != nil {
 		v := control(Request{Code: c.Code, Conn: from(), Fields: maps.Clone(c.Fields), Body: c.Body})
 		if v.Cut {

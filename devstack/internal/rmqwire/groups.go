@@ -134,7 +134,7 @@ func (g *group) committedOffset(key queueKey) int64 {
 
 // handleHeartbeat registers a client's consumers and producers. It ignores missing groups, as a real
 // broker does.
-func (b *Broker) handleHeartbeat(p peer, c *Command) *Command {
+func (b *Broker) handleHeartbeat(p peer, c *remoting.Command) *remoting.Command {
 	var beat heartbeat
 	if err := json.Unmarshal(c.Body, &beat); err != nil {
 		return errorAnswer(remoting.CodeSystemError, "heartbeat: %v", err)
@@ -210,7 +210,7 @@ func (b *Broker) notifyMembersChanged(g *group) {
 		if b.faults.shouldDropNotification() {
 			continue
 		}
-		p.send(&Command{
+		p.send(&remoting.Command{
 			Code: remoting.ReqNotifyIDsChanged, Language: remoting.Language, Version: remoting.Version, Flag: remoting.FlagOneWay,
 			Fields: map[string]string{"consumerGroup": g.name},
 		})
@@ -253,7 +253,7 @@ func (b *Broker) removePeer(p peer) {
 	}
 }
 
-func (b *Broker) unregisterClient(p peer, c *Command) *Command {
+func (b *Broker) unregisterClient(p peer, c *remoting.Command) *remoting.Command {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if g := b.groups[c.Fields["consumerGroup"]]; g != nil && g.removeMember(p) {
@@ -308,7 +308,7 @@ func (g *group) clientIDs() []string {
 	return ids
 }
 
-func (b *Broker) getConsumerList(_ peer, c *Command) *Command {
+func (b *Broker) getConsumerList(_ peer, c *remoting.Command) *remoting.Command {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	name := c.Fields["consumerGroup"]
@@ -331,7 +331,7 @@ func (b *Broker) connectionInfo(p peer) connection {
 }
 
 // getProducerConnections returns the producers of a group.
-func (b *Broker) getProducerConnections(_ peer, c *Command) *Command {
+func (b *Broker) getProducerConnections(_ peer, c *remoting.Command) *remoting.Command {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	name := c.Fields["producerGroup"]
@@ -346,7 +346,7 @@ func (b *Broker) getProducerConnections(_ peer, c *Command) *Command {
 }
 
 // getConsumerConnections returns the members of a group and their subscriptions.
-func (b *Broker) getConsumerConnections(_ peer, c *Command) *Command {
+func (b *Broker) getConsumerConnections(_ peer, c *remoting.Command) *remoting.Command {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	name := c.Fields["consumerGroup"]

@@ -35,7 +35,7 @@ type lockRequest struct {
 
 // lockQueues locks the queues that no other client holds, and returns them. The client ID comes
 // from the body, regardless of the connection.
-func (b *Broker) lockQueues(_ peer, c *Command) *Command {
+func (b *Broker) lockQueues(_ peer, c *remoting.Command) *remoting.Command {
 	var req lockRequest
 	if err := json.Unmarshal(c.Body, &req); err != nil {
 		return errorAnswer(remoting.CodeSystemError, "lock: %v", err)
@@ -67,7 +67,7 @@ func (b *Broker) hasLocks(group string) bool {
 	return false
 }
 
-func (b *Broker) unlockQueues(_ peer, c *Command) *Command {
+func (b *Broker) unlockQueues(_ peer, c *remoting.Command) *remoting.Command {
 	var req lockRequest
 	if err := json.Unmarshal(c.Body, &req); err != nil {
 		return errorAnswer(remoting.CodeSystemError, "unlock: %v", err)

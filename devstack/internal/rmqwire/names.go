@@ -38,7 +38,7 @@ func (s *Server) runningBrokers() []*Broker {
 }
 
 // getRoute returns the queues and brokers of a topic.
-func (s *Server) getRoute(_ peer, c *Command) *Command {
+func (s *Server) getRoute(_ peer, c *remoting.Command) *remoting.Command {
 	name := c.Fields["topic"]
 	var queues []queueData
 	var brokers []brokerData
@@ -53,7 +53,7 @@ func (s *Server) getRoute(_ peer, c *Command) *Command {
 	return jsonAnswer(map[string]any{"queueDatas": queues, "brokerDatas": brokers})
 }
 
-func (s *Server) getCluster(peer, *Command) *Command {
+func (s *Server) getCluster(peer, *remoting.Command) *remoting.Command {
 	brokers, names := map[string]brokerData{}, []string{}
 	for _, b := range s.runningBrokers() {
 		brokers[b.name], names = b.brokerData(), append(names, b.name)
@@ -63,7 +63,7 @@ func (s *Server) getCluster(peer, *Command) *Command {
 	})
 }
 
-func (s *Server) getTopics(peer, *Command) *Command {
+func (s *Server) getTopics(peer, *remoting.Command) *remoting.Command {
 	all := map[string]bool{}
 	for _, b := range s.runningBrokers() {
 		for _, name := range b.topicNames() {
@@ -75,7 +75,7 @@ func (s *Server) getTopics(peer, *Command) *Command {
 
 // getSystemTopics returns names that user topics must not have. They include the names of the
 // cluster and the brokers.
-func (s *Server) getSystemTopics(peer, *Command) *Command {
+func (s *Server) getSystemTopics(peer, *remoting.Command) *remoting.Command {
 	all := []string{s.opts.Cluster}
 	for _, b := range s.runningBrokers() {
 		all = append(all, b.name)
@@ -85,9 +85,9 @@ func (s *Server) getSystemTopics(peer, *Command) *Command {
 
 // answerSuccess answers requests that would change or read the name server's own data, of which there
 // is none. A deleted topic would be registered again by the brokers that have it.
-func answerSuccess(peer, *Command) *Command { return newAnswer(remoting.CodeSuccess) }
+func answerSuccess(peer, *remoting.Command) *remoting.Command { return newAnswer(remoting.CodeSuccess) }
 
-func answerNotFound(_ peer, c *Command) *Command {
+func answerNotFound(_ peer, c *remoting.Command) *remoting.Command {
 	return errorAnswer(remoting.CodeQueryNotFound, "No config item, Namespace: %s Key: %s", c.Fields["namespace"], c.Fields["key"])
 }
 

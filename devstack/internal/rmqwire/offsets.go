@@ -9,7 +9,7 @@ import (
 // queryOffset returns the committed offset of a group. For a group without one, the broker returns
 // 0 while the first message of the queue still exists, regardless of the position at which the
 // consumer wants to begin.
-func (b *Broker) queryOffset(_ peer, c *Command) *Command {
+func (b *Broker) queryOffset(_ peer, c *remoting.Command) *remoting.Command {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	q, key := b.findQueue(c)
@@ -27,7 +27,7 @@ func (b *Broker) queryOffset(_ peer, c *Command) *Command {
 }
 
 // updateOffset commits an offset. The group must exist, but the queue need not.
-func (b *Broker) updateOffset(_ peer, c *Command) *Command {
+func (b *Broker) updateOffset(_ peer, c *remoting.Command) *remoting.Command {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	_, key := b.findQueue(c)
@@ -46,16 +46,16 @@ func (b *Broker) updateOffset(_ peer, c *Command) *Command {
 	return newAnswer(remoting.CodeSuccess)
 }
 
-func (b *Broker) maxOffset(_ peer, c *Command) *Command {
+func (b *Broker) maxOffset(_ peer, c *remoting.Command) *remoting.Command {
 	return b.answerQueueOffset(c, func(q *queue) int64 { return q.endOffset() })
 }
 
-func (b *Broker) minOffset(_ peer, c *Command) *Command {
+func (b *Broker) minOffset(_ peer, c *remoting.Command) *remoting.Command {
 	return b.answerQueueOffset(c, func(q *queue) int64 { return q.minOffset() })
 }
 
 // searchOffset returns the offset of the first message that was stored at the given time or later.
-func (b *Broker) searchOffset(_ peer, c *Command) *Command {
+func (b *Broker) searchOffset(_ peer, c *remoting.Command) *remoting.Command {
 	at := c.Number("timestamp")
 	return b.answerQueueOffset(c, func(q *queue) int64 { return q.offsetAtTime(at) })
 }
@@ -65,7 +65,7 @@ func (q *queue) offsetAtTime(at int64) int64 {
 }
 
 // answerQueueOffset returns an offset of a queue. A missing queue counts as empty.
-func (b *Broker) answerQueueOffset(c *Command, offset func(*queue) int64) *Command {
+func (b *Broker) answerQueueOffset(c *remoting.Command, offset func(*queue) int64) *remoting.Command {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	q, _ := b.findQueue(c)
@@ -75,7 +75,7 @@ func (b *Broker) answerQueueOffset(c *Command, offset func(*queue) int64) *Comma
 	return offsetAnswer(offset(q))
 }
 
-func offsetAnswer(offset int64) *Command {
+func offsetAnswer(offset int64) *remoting.Command {
 	a := newAnswer(remoting.CodeSuccess)
 	a.SetNumber("offset", offset)
 	return a

@@ -25,7 +25,7 @@ func (t *queueTable) add(broker string, key queueKey, value any) {
 }
 
 // answer returns an answer with the table in the field offsetTable. more is inserted before it.
-func (t *queueTable) answer(more string) *Command {
+func (t *queueTable) answer(more string) *remoting.Command {
 	a := newAnswer(remoting.CodeSuccess)
 	a.Body = fmt.Appendf(nil, `{%s"offsetTable":{%s}}`, more, (*strings.Builder)(t))
 	return a
@@ -41,7 +41,7 @@ func (q *queue) storeTime(offset int64) int64 {
 }
 
 // topicStats returns the offsets of a topic's queues.
-func (b *Broker) topicStats(_ peer, c *Command) *Command {
+func (b *Broker) topicStats(_ peer, c *remoting.Command) *remoting.Command {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	name := c.Fields["topic"]
@@ -61,7 +61,7 @@ func (b *Broker) topicStats(_ peer, c *Command) *Command {
 }
 
 // consumeStats returns the progress of a group in one topic or in all topics.
-func (b *Broker) consumeStats(_ peer, c *Command) *Command {
+func (b *Broker) consumeStats(_ peer, c *remoting.Command) *remoting.Command {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	name, only := c.Fields["consumerGroup"], c.Fields["topic"]
@@ -100,14 +100,14 @@ func (b *Broker) topicsWithOffsets(group string) []string {
 	return slices.Sorted(maps.Keys(all))
 }
 
-func (b *Broker) getTopicsOfGroup(_ peer, c *Command) *Command {
+func (b *Broker) getTopicsOfGroup(_ peer, c *remoting.Command) *remoting.Command {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return jsonAnswer(map[string]any{"topicList": emptyIfNil(b.topicsWithOffsets(c.Fields["group"])), "brokerAddr": b.addr})
 }
 
 // getGroupsOfTopic returns the groups that subscribe to a topic or have committed offsets in it.
-func (b *Broker) getGroupsOfTopic(_ peer, c *Command) *Command {
+func (b *Broker) getGroupsOfTopic(_ peer, c *remoting.Command) *remoting.Command {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	topic, all := c.Fields["topic"], []string{}
@@ -122,7 +122,7 @@ func (b *Broker) getGroupsOfTopic(_ peer, c *Command) *Command {
 
 // allOffsets returns all committed offsets in the format that brokers use among themselves: by
 // topic@group and queue.
-func (b *Broker) allOffsets(peer, *Command) *Command {
+func (b *Broker) allOffsets(peer, *remoting.Command) *remoting.Command {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	table := map[string]map[int]int64{}
@@ -139,7 +139,7 @@ func (b *Broker) allOffsets(peer, *Command) *Command {
 }
 
 // delayOffsets returns the number of delivered messages for each delay level.
-func (b *Broker) delayOffsets(peer, *Command) *Command {
+func (b *Broker) delayOffsets(peer, *remoting.Command) *remoting.Command {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	table := map[int]int64{}
@@ -153,13 +153,13 @@ func (b *Broker) delayOffsets(peer, *Command) *Command {
 
 // timerMetrics returns the number of messages with an individual delivery time by topic. There are
 // none, because the server supports only delay levels.
-func (b *Broker) timerMetrics(peer, *Command) *Command {
+func (b *Broker) timerMetrics(peer, *remoting.Command) *remoting.Command {
 	return jsonAnswer(map[string]any{"dataVersion": dataVersion{}, "timingCount": map[string]any{}})
 }
 
 // resetOffset sets the offsets of a group in a topic, or in one of its queues, to an offset or to a
 // time. The members learn of it with their next pulls. Until then, their commits are ignored.
-func (b *Broker) resetOffset(_ peer, c *Command) *Command {
+func (b *Broker) resetOffset(_ peer, c *remoting.Command) *remoting.Command {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	topic, group := c.Fields["topic"], c.Fields["group"]
@@ -196,7 +196,7 @@ func (b *Broker) resetOffset(_ peer, c *Command) *Command {
 }
 
 // cloneOffsets copies the offsets of a group in a topic to another group.
-func (b *Broker) cloneOffsets(_ peer, c *Command) *Command {
+func (b *Broker) cloneOffsets(_ peer, c *remoting.Command) *remoting.Command {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if from := b.groups[c.Fields["srcGroup"]]; from != nil {

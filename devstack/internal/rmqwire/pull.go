@@ -23,7 +23,7 @@ const (
 // pullRequest is a pull request that may have to wait for a message.
 type pullRequest struct {
 	peer        peer
-	request     *Command
+	request     *remoting.Command
 	topic       string
 	queue       *queue
 	offset      int64
@@ -33,7 +33,7 @@ type pullRequest struct {
 
 // handlePull handles a pull request. If there are no new messages, it holds the request until one arrives
 // or the wait ends.
-func (b *Broker) handlePull(p peer, c *Command) *Command {
+func (b *Broker) handlePull(p peer, c *remoting.Command) *remoting.Command {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	h, key, bad := b.newPull(p, c)
@@ -56,7 +56,7 @@ func (b *Broker) handlePull(p peer, c *Command) *Command {
 	return nil
 }
 
-func (b *Broker) newPull(p peer, c *Command) (*pullRequest, queueKey, *Command) {
+func (b *Broker) newPull(p peer, c *remoting.Command) (*pullRequest, queueKey, *remoting.Command) {
 	name := c.Fields["consumerGroup"]
 	g := b.getOrAutoCreateGroup(name)
 	if g == nil {
@@ -101,7 +101,7 @@ func (b *Broker) newPull(p peer, c *Command) (*pullRequest, queueKey, *Command) 
 
 // checkSelector returns an error for an invalid SQL expression, with the code illegal, and for
 // every SQL expression if the broker does not support them.
-func (b *Broker) checkSelector(sub subscription, illegal int) *Command {
+func (b *Broker) checkSelector(sub subscription, illegal int) *remoting.Command {
 	switch {
 	case !sub.usesSQL():
 		return nil
@@ -114,7 +114,7 @@ func (b *Broker) checkSelector(sub subscription, illegal int) *Command {
 }
 
 // answerWithMessages returns the answer with the messages that currently exist.
-func (h *pullRequest) answerWithMessages() *Command {
+func (h *pullRequest) answerWithMessages() *remoting.Command {
 	q := h.queue
 	code, next := remoting.CodeSuccess, h.offset
 	var body []byte
@@ -133,7 +133,7 @@ func (h *pullRequest) answerWithMessages() *Command {
 	return h.buildAnswer(code, next, body)
 }
 
-func (h *pullRequest) buildAnswer(code int, next int64, body []byte) *Command {
+func (h *pullRequest) buildAnswer(code int, next int64, body []byte) *remoting.Command {
 	q, a := h.queue, newAnswer(code)
 	a.Body = body
 	a.SetNumber("nextBeginOffset", next)

@@ -10,7 +10,7 @@ import (
 )
 
 // viewMessage returns the message at a log offset.
-func (b *Broker) viewMessage(_ peer, c *Command) *Command {
+func (b *Broker) viewMessage(_ peer, c *remoting.Command) *remoting.Command {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	m := b.messageAtOffset(c.Number("offset"))
@@ -24,7 +24,7 @@ func (b *Broker) viewMessage(_ peer, c *Command) *Command {
 
 // queryConsumeQueue returns the log offsets of the messages in a queue, beginning at an index. It also
 // works for queues that clients must not read.
-func (b *Broker) queryConsumeQueue(_ peer, c *Command) *Command {
+func (b *Broker) queryConsumeQueue(_ peer, c *remoting.Command) *remoting.Command {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	q, key := b.findQueue(c)
@@ -57,7 +57,7 @@ func (b *Broker) messageByID(id string) *message {
 
 // queryMessage returns the messages of a topic with a key. This is one of the producer's keys or
 // the client's ID.
-func (b *Broker) queryMessage(_ peer, c *Command) *Command {
+func (b *Broker) queryMessage(_ peer, c *remoting.Command) *remoting.Command {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	topic, key, most := c.Fields["topic"], c.Fields["key"], int(c.Number("maxNum"))

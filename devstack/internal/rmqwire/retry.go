@@ -13,7 +13,7 @@ const firstRetryLevel = 3
 // redirectRetry handles a message that a client itself sends to the retry topic of a group. The
 // message becomes a dead letter after the maximum number of retries. It becomes a dead letter at
 // once while members hold queue locks, because the broker then assumes ordered consumption.
-func (b *Broker) redirectRetry(h *sendHeader, name string) *Command {
+func (b *Broker) redirectRetry(h *sendHeader, name string) *remoting.Command {
 	g := b.getOrAutoCreateGroup(name)
 	if g == nil {
 		return errorAnswer(remoting.CodeGroupMissing, "subscription group not exist, %s", name)
@@ -37,7 +37,7 @@ func (b *Broker) redirectRetry(h *sendHeader, name string) *Command {
 // message in the group's retry topic, or a dead letter after the maximum number of retries. As on a
 // real broker, the retry goes to a random one of the group's retryQueueNums queues, regardless of
 // the topic's number of queues. If retryQueueNums is 0, the message is dropped.
-func (b *Broker) handleSendBack(_ peer, c *Command) *Command {
+func (b *Broker) handleSendBack(_ peer, c *remoting.Command) *remoting.Command {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	g := b.getOrAutoCreateGroup(c.Fields["group"])

@@ -30,21 +30,21 @@ var longFieldNames = [...]string{
 }
 
 // handleSendShortHeader handles sends with one-letter header names.
-func (b *Broker) handleSendShortHeader(p peer, c *Command) *Command {
+func (b *Broker) handleSendShortHeader(p peer, c *remoting.Command) *remoting.Command {
 	return b.handleSendLongHeader(p, withLongFieldNames(c))
 }
 
 // withLongFieldNames expands one-letter header names: a stands for the first of longFieldNames, b for the second,
 // and so on.
-func withLongFieldNames(c *Command) *Command {
-	long := &Command{Code: c.Code, Opaque: c.Opaque, Flag: c.Flag, Fields: map[string]string{}, Body: c.Body}
+func withLongFieldNames(c *remoting.Command) *remoting.Command {
+	long := &remoting.Command{Code: c.Code, Opaque: c.Opaque, Flag: c.Flag, Fields: map[string]string{}, Body: c.Body}
 	for i, name := range longFieldNames {
 		long.Fields[name] = c.Fields[string(rune('a'+i))]
 	}
 	return long
 }
 
-func (b *Broker) handleSendLongHeader(p peer, c *Command) *Command {
+func (b *Broker) handleSendLongHeader(p peer, c *remoting.Command) *remoting.Command {
 	h := sendHeader{
 		topic: c.Fields["topic"], defaultTopic: c.Fields["defaultTopic"], defaultQueueCount: int(c.Number("defaultTopicQueueNums")),
 		queueID: int(c.Number("queueId")), isBatch: c.Code == remoting.ReqSendBatch || c.Fields["batch"] == "true",
@@ -78,7 +78,7 @@ func (b *Broker) handleSendLongHeader(p peer, c *Command) *Command {
 
 // resolveTopicAndQueue determines the topic and the queue of a message. It creates the topic if the broker is
 // configured to do so, and chooses a queue if the client has not.
-func (b *Broker) resolveTopicAndQueue(h *sendHeader) *Command {
+func (b *Broker) resolveTopicAndQueue(h *sendHeader) *remoting.Command {
 	if !isValidName(h.topic) {
 		return errorAnswer(remoting.CodeInvalidParameter, "the topic[%s] has an illegal name", h.topic)
 	}
@@ -112,7 +112,7 @@ func (b *Broker) resolveTopicAndQueue(h *sendHeader) *Command {
 
 // storeSentMessages stores the messages and returns their positions. For a batch, these are the IDs of all
 // messages and the offset of the first one.
-func (b *Broker) storeSentMessages(h *sendHeader, messages []message) *Command {
+func (b *Broker) storeSentMessages(h *sendHeader, messages []message) *remoting.Command {
 	a := newAnswer(remoting.CodeSuccess)
 	ids := make([]string, 0, len(messages))
 	for i := range messages {

@@ -11,7 +11,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/network"
+	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
+	"github.com/bluegreen-go/bluegreen/internal/system/network"
 )
 
 // ErrClosed is returned by operations on a closed server.
@@ -53,7 +54,7 @@ type Options struct {
 }
 
 // handler handles a request. If it returns nil, the answer follows later, or there is none.
-type handler func(p peer, c *Command) *Command
+type handler func(p peer, c *remoting.Command) *remoting.Command
 
 // Server is a running name server with its brokers. All methods may be called concurrently.
 type Server struct {

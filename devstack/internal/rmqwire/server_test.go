@@ -45,7 +45,7 @@ func connect(t *testing.T, addr string) clientConn {
 	return clientConn{t, conn, bufio.NewReader(conn)}
 }
 
-func (l clientConn) send(c *Command) {
+func (l clientConn) send(c *remoting.Command) {
 	l.t.Helper()
 	frame, err := c.Encode()
 	if err != nil {
@@ -56,7 +56,7 @@ func (l clientConn) send(c *Command) {
 	}
 }
 
-func (l clientConn) receive() *Command {
+func (l clientConn) receive() *remoting.Command {
 	l.t.Helper()
 	_ = l.conn.SetReadDeadline(time.Now().Add(time.Minute))
 	c, err := remoting.ReadCommand(l.r)
@@ -70,13 +70,13 @@ func TestAnswersMatchTheirRequests(t *testing.T) {
 	s := start(t, Options{})
 	l := connect(t, s.NameServerAddr())
 	// One-way, so it gets no answer.
-	l.send(&Command{Code: remoting.ReqGetAllTopics, Opaque: 1, Flag: remoting.FlagOneWay})
-	l.send(&Command{Code: remoting.ReqGetAllTopics, Opaque: 7, Flag: remoting.FlagResponse})
-	l.send(&Command{Code: remoting.ReqGetAllTopics, Opaque: 42})
+	l.send(&remoting.Command{Code: remoting.ReqGetAllTopics, Opaque: 1, Flag: remoting.FlagOneWay})
+	l.send(&remoting.Command{Code: remoting.ReqGetAllTopics, Opaque: 7, Flag: remoting.FlagResponse})
+	l.send(&remoting.Command{Code: remoting.ReqGetAllTopics, Opaque: 42})
 	if a := l.receive(); a.Opaque != 42 || !a.IsResponse() || a.Code != remoting.CodeSuccess {
 		t.Errorf("got %+v, want the answer to the last", a)
 	}
-	l.send(&Command{Code: remoting.ReqPullMessage, Opaque: 43}) // a request for the broker, not for the name server
+	l.send(&remoting.Command{Code: remoting.ReqPullMessage, Opaque: 43}) // a request for the broker, not for the name server
 	if a := l.receive(); a.Opaque != 43 || a.Code != remoting.CodeNotSupported {
 		t.Errorf("got %+v, want that it is not supported", a)
 	}
@@ -98,7 +98,7 @@ func TestMalformedFrameClosesConnection(t *testing.T) {
 func TestSilentMemberIsDisconnected(t *testing.T) {
 	s := start(t, Options{MemberExpiry: 500 * time.Millisecond})
 	l := connect(t, s.Brokers()[0].Addr())
-	l.send(&Command{Code: remoting.ReqHeartbeat, Body: []byte(`{"clientID":"c","consumerDataSet":[{"groupName":"g"}]}`)})
+	l.send(&remoting.Command{Code: remoting.ReqHeartbeat, Body: []byte(`{"clientID":"c","consumerDataSet":[{"groupName":"g"}]}`)})
 	for l.receive().Code != remoting.CodeSuccess { // the notification about its own membership may arrive first
 	}
 	_ = l.conn.SetReadDeadline(time.Now().Add(time.Minute))
@@ -120,12 +120,12 @@ func TestCloseWithWaitingPullsAndDelayedAnswers(t *testing.T) {
 	s.Brokers()[0].CreateTopic("orders", 1)
 	s.Stall(remoting.ReqGetMaxOffset, time.Hour)
 	l := connect(t, s.Brokers()[0].Addr())
-	l.send(&Command{Code: remoting.ReqGetMaxOffset, Opaque: 1, Fields: map[string]string{"topic": "orders", "queueId": "0"}})
-	l.send(&Command{Code: remoting.ReqPullMessage, Opaque: 2, Fields: map[string]string{
+	l.send(&remoting.Command{Code: remoting.ReqGetMaxOffset, Opaque: 1, Fields: map[string]string{"topic": "orders", "queueId": "0"}})
+	l.send(&remoting.Command{Code: remoting.ReqPullMessage, Opaque: 2, Fields: map[string]string{
 		"consumerGroup": "g", "topic": "orders", "queueId": "0", "queueOffset": "0", "maxMsgNums": "1", "sysFlag": "6",
 		"suspendTimeoutMillis": "3600000", "subscription": "*", "expressionType": "TAG",
 	}})
-	l.send(&Command{Code: remoting.ReqGetMinOffset, Opaque: 3, Fields: map[string]string{"topic": "orders", "queueId": "0"}})
+	l.send(&remoting.Command{Code: remoting.ReqGetMinOffset, Opaque: 3, Fields: map[string]string{"topic": "orders", "queueId": "0"}})
 	if a := l.receive(); a.Opaque != 3 {
 		t.Errorf("got %+v, want the third: the others wait", a)
 	}

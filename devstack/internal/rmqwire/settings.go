@@ -37,7 +37,7 @@ func newGroupSettings(name string) *groupSettings {
 	}
 }
 
-func (b *Broker) updateGroup(_ peer, c *Command) *Command {
+func (b *Broker) updateGroup(_ peer, c *remoting.Command) *remoting.Command {
 	settings := newGroupSettings("")
 	if err := json.Unmarshal(c.Body, settings); err != nil {
 		return errorAnswer(remoting.CodeSystemError, "group: %v", err)
@@ -57,7 +57,7 @@ func (b *Broker) updateGroup(_ peer, c *Command) *Command {
 
 // applyAttributes replaces the changes in s, "+name" and "-name", with the resulting attributes.
 // old is nil for a new group. Unlike a real broker, it accepts all names.
-func (s *groupSettings) applyAttributes(old *groupSettings) *Command {
+func (s *groupSettings) applyAttributes(old *groupSettings) *remoting.Command {
 	result := map[string]string{}
 	if old != nil {
 		maps.Copy(result, old.Attributes)
@@ -80,7 +80,7 @@ func (s *groupSettings) applyAttributes(old *groupSettings) *Command {
 
 // deleteGroup deletes the settings of a group, and its offsets if requested. The members remain,
 // and their next request creates the group again if the broker is configured to do so.
-func (b *Broker) deleteGroup(_ peer, c *Command) *Command {
+func (b *Broker) deleteGroup(_ peer, c *remoting.Command) *remoting.Command {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if g := b.groups[c.Fields["groupName"]]; g != nil {
@@ -93,7 +93,7 @@ func (b *Broker) deleteGroup(_ peer, c *Command) *Command {
 	return newAnswer(remoting.CodeSuccess)
 }
 
-func (b *Broker) getGroups(peer, *Command) *Command {
+func (b *Broker) getGroups(peer, *remoting.Command) *remoting.Command {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	table := map[string]*groupSettings{}
@@ -107,7 +107,7 @@ func (b *Broker) getGroups(peer, *Command) *Command {
 	})
 }
 
-func (b *Broker) getGroup(_ peer, c *Command) *Command {
+func (b *Broker) getGroup(_ peer, c *remoting.Command) *remoting.Command {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	g := b.getOrAutoCreateGroup(c.Fields["group"])

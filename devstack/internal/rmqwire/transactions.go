@@ -92,7 +92,7 @@ func (b *Broker) sendTransactionCheck(h *message) {
 	m.topic = m.properties.get(propRealTopic)
 	m.queue, _ = strconv.Atoi(m.properties.get(propRealQueue))
 	key := m.properties.get(propUniqueKey)
-	c := &Command{
+	c := &remoting.Command{
 		Code: remoting.ReqCheckTransaction, Language: remoting.Language, Version: remoting.Version, Flag: remoting.FlagOneWay,
 		Fields: map[string]string{
 			"topic": halfMessageTopic, "msgId": key, "transactionId": key, "offsetMsgId": h.id(), "brokerName": b.name, "bname": b.name,
@@ -116,7 +116,7 @@ func (b *Broker) firstOpenTransactionOffset() int64 {
 
 // endTransaction commits or rolls back a half message. Clients send this request one-way. A request
 // with an unknown state has no effect and gets no answer.
-func (b *Broker) endTransaction(_ peer, c *Command) *Command {
+func (b *Broker) endTransaction(_ peer, c *remoting.Command) *remoting.Command {
 	state := c.Number("commitOrRollback")
 	if state != transactionCommit && state != transactionRollback {
 		return nil

@@ -12,7 +12,7 @@ import (
 )
 
 // sendHalfMessage sends a message with an open transaction for the producer group p.
-func (b testBroker) sendHalfMessage(body string) *Command {
+func (b testBroker) sendHalfMessage(body string) *remoting.Command {
 	b.t.Helper()
 	return b.call(&fakePeer{}, remoting.ReqSendMessage, map[string]string{
 		"topic": "orders", "queueId": "1", "properties": "PGROUP\x01p\x02TRAN_MSG\x01true\x02", "sysFlag": strconv.Itoa(transactionPrepared),

@@ -20,8 +20,8 @@ import (
 	"google.golang.org/protobuf/types/known/emptypb"
 
 	"github.com/bluegreen-go/bluegreen"
-	"github.com/bluegreen-go/bluegreen/internal/census"
-	"github.com/bluegreen-go/bluegreen/internal/lostcontext"
+	"github.com/bluegreen-go/bluegreen/internal/report/census"
+	"github.com/bluegreen-go/bluegreen/internal/request/lostcontext"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/tracing"
 )

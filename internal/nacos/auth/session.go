@@ -13,8 +13,8 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/v2/common/security"
 	"github.com/nacos-group/nacos-sdk-go/v2/common/tls"
 
-	"github.com/bluegreen-go/bluegreen/internal/iolock"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/refusal"
+	"github.com/bluegreen-go/bluegreen/internal/wait/iolock"
 )
 
 const (

@@ -10,9 +10,9 @@ import (
 
 	"github.com/nacos-group/nacos-sdk-go/v2/util"
 
-	"github.com/bluegreen-go/bluegreen/internal/backoff"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/refusal"
-	"github.com/bluegreen-go/bluegreen/internal/wake"
+	"github.com/bluegreen-go/bluegreen/internal/wait/backoff"
+	"github.com/bluegreen-go/bluegreen/internal/wait/wake"
 )
 
 // PollInterval is the time between two checks of all watched documents. A check is one request.

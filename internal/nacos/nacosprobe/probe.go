@@ -20,7 +20,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/internal/nacos/auth"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/nacostls"
-	"github.com/bluegreen-go/bluegreen/internal/network"
+	"github.com/bluegreen-go/bluegreen/internal/system/network"
 )
 
 // Target describes the servers to check. One working server is enough.

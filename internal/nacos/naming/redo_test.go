@@ -5,7 +5,7 @@ import (
 
 	"github.com/nacos-group/nacos-sdk-go/v2/common/constant"
 
-	"github.com/bluegreen-go/bluegreen/internal/freeport"
+	"github.com/bluegreen-go/bluegreen/internal/system/freeport"
 )
 
 // A failure ends the test program, because the library panics in a goroutine of its own.

@@ -11,10 +11,10 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
 	"github.com/nacos-group/nacos-sdk-go/v2/util"
 
-	"github.com/bluegreen-go/bluegreen/internal/iolock"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/auth"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/private"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/refusal"
+	"github.com/bluegreen-go/bluegreen/internal/wait/iolock"
 )
 
 // sender is a [Proxy] that sends requests on the connection of a naming client, and returns each refusal as an error.

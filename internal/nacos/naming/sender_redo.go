@@ -7,8 +7,8 @@ import (
 
 	"github.com/nacos-group/nacos-sdk-go/v2/common/constant"
 
-	"github.com/bluegreen-go/bluegreen/internal/backoff"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/refusal"
+	"github.com/bluegreen-go/bluegreen/internal/wait/backoff"
 )
 
 var redoBackoff = backoff.Policy{First: time.Second, Max: 30 * time.Second, Jitter: true}

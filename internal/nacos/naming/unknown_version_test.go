@@ -11,8 +11,8 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/v2/vo"
 
 	"github.com/bluegreen-go/bluegreen/devstack"
-	"github.com/bluegreen-go/bluegreen/internal/libversion"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/private"
+	"github.com/bluegreen-go/bluegreen/internal/process/libversion"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/internal/test/tempdir"
 )

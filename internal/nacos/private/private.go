@@ -8,7 +8,7 @@ import (
 
 	"github.com/nacos-group/nacos-sdk-go/v2/common/remote/rpc"
 
-	"github.com/bluegreen-go/bluegreen/internal/libversion"
+	"github.com/bluegreen-go/bluegreen/internal/process/libversion"
 )
 
 // Library says whether the fields of naming clients may be used. Only tests replace it.

@@ -16,7 +16,7 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/v2/common/nacos_server"
 	"github.com/nacos-group/nacos-sdk-go/v2/common/remote/rpc"
 
-	"github.com/bluegreen-go/bluegreen/internal/libversion"
+	"github.com/bluegreen-go/bluegreen/internal/process/libversion"
 )
 
 // namingClientFields is the number of fields of a naming client. [WithProxy] would leave a further one empty.

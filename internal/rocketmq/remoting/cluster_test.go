@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/devstack/rocketmq"
-	"github.com/bluegreen-go/bluegreen/internal/freeport"
 	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
+	"github.com/bluegreen-go/bluegreen/internal/system/freeport"
 )
 
 func newCluster(t *testing.T, names ...string) *remoting.Cluster {

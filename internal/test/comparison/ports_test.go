@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/bluegreen-go/bluegreen/internal/presence"
+	"github.com/bluegreen-go/bluegreen/internal/registry/presence"
 )
 
 // The purposes of ports. Those that the SDK opens are words from the first column of a table in docs/linking.md.

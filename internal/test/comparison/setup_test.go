@@ -14,7 +14,8 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/bluegreen-go/bluegreen/devstack"
-	"github.com/bluegreen-go/bluegreen/internal/freeport"
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
+	"github.com/bluegreen-go/bluegreen/internal/system/freeport"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -97,7 +98,7 @@ func (tr *trial) createChannel(space *devstack.Space) {
 		Share: sdk.Both(50), Stage: sdk.Both(sdk.Full), WhenEmpty: sdk.UseOther,
 	}
 	index := &sdk.Index{APIVersion: sdk.APIVersion, Revision: 1, Channels: map[string]int64{channel.Name: channel.Revision}}
-	for dataID, document := range map[string]func() (string, error){sdk.ChannelDataID(channel.Name): channel.Document, sdk.IndexDataID: index.Document} {
+	for dataID, document := range map[string]func() (string, error){sdk.ChannelDataID(channel.Name): channel.Document, catalog.Index: index.Document} {
 		text, err := document()
 		tr.must(err)
 		tr.must(space.Publish(sdk.Group, dataID, text))

@@ -30,7 +30,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/bggrpc"
 	"github.com/bluegreen-go/bluegreen/bghttp"
 	"github.com/bluegreen-go/bluegreen/devstack"
-	"github.com/bluegreen-go/bluegreen/internal/freeport"
+	"github.com/bluegreen-go/bluegreen/internal/system/freeport"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/internal/test/rulestest"
 	_ "github.com/bluegreen-go/bluegreen/rpc"

@@ -26,10 +26,9 @@ import (
 	"dubbo.apache.org/dubbo-go/v3/protocol"
 	dubboregistry "dubbo.apache.org/dubbo-go/v3/registry"
 	"dubbo.apache.org/dubbo-go/v3/server"
-
 	gxtime "github.com/dubbogo/gost/time"
 
-	"github.com/bluegreen-go/bluegreen/internal/fatal"
+	"github.com/bluegreen-go/bluegreen/internal/process/fatal"
 	"github.com/bluegreen-go/bluegreen/internal/test/endings"
 	"github.com/bluegreen-go/bluegreen/internal/test/login"
 	"github.com/bluegreen-go/bluegreen/registry"

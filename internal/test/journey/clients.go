@@ -10,9 +10,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/pause"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/internal/test/journey/script"
+	"github.com/bluegreen-go/bluegreen/internal/wait/pause"
 )
 
 // requestInterval is the time between two requests. Clients do not wait for each other.

@@ -13,7 +13,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/pause"
+	"github.com/bluegreen-go/bluegreen/internal/wait/pause"
 )
 
 // releaseUnderEverydayTraffic releases an entry that also gets uploads, streams, and the health checks of nginx.

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/bluegreen-go/bluegreen/internal/freeport"
+	"github.com/bluegreen-go/bluegreen/internal/system/freeport"
 )
 
 // entryPage is the page of the manual with the recipe. The folder of a row has a link to it.

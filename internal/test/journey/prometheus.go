@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/freeport"
+	"github.com/bluegreen-go/bluegreen/internal/system/freeport"
 )
 
 // prometheusConfig scrapes the services once a minute, which is the default. It scrapes `bluegreen metrics` more

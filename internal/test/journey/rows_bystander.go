@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/pause"
 	"github.com/bluegreen-go/bluegreen/internal/test/journey/script"
+	"github.com/bluegreen-go/bluegreen/internal/wait/pause"
 )
 
 // bystanderRow releases order. Only the unchanged settle has a client for search, and it makes no call.

@@ -6,7 +6,7 @@ import (
 	"os"
 	"strings"
 
-	"github.com/bluegreen-go/bluegreen/internal/freeport"
+	"github.com/bluegreen-go/bluegreen/internal/system/freeport"
 	"github.com/bluegreen-go/bluegreen/internal/test/journey/script"
 )
 

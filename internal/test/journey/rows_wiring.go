@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/pause"
 	"github.com/bluegreen-go/bluegreen/internal/test/journey/script"
+	"github.com/bluegreen-go/bluegreen/internal/wait/pause"
 )
 
 // wiringRows returns the rows that remove one piece of wiring each, and expect plan to name exactly that piece.

@@ -15,9 +15,9 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/freeport"
-	"github.com/bluegreen-go/bluegreen/internal/pause"
+	"github.com/bluegreen-go/bluegreen/internal/system/freeport"
 	"github.com/bluegreen-go/bluegreen/internal/test/journey/script"
+	"github.com/bluegreen-go/bluegreen/internal/wait/pause"
 )
 
 // restartDelay is RestartSec of the manual's unit.

@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/control/batch"
-	"github.com/bluegreen-go/bluegreen/control/plan"
+	"github.com/bluegreen-go/bluegreen/internal/control/plan"
+	"github.com/bluegreen-go/bluegreen/internal/control/plan/batch"
 	"github.com/bluegreen-go/bluegreen/internal/input/fields"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )

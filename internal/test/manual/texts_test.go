@@ -4,11 +4,12 @@ import (
 	"maps"
 	"reflect"
 
-	"github.com/bluegreen-go/bluegreen/control/batch"
-	"github.com/bluegreen-go/bluegreen/control/plan"
-	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/control/plan"
+	"github.com/bluegreen-go/bluegreen/internal/control/plan/batch"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/control/store/transition"
+	"github.com/bluegreen-go/bluegreen/internal/rules/condition"
 	"github.com/bluegreen-go/bluegreen/sdk"
-	"github.com/bluegreen-go/bluegreen/sdk/condition"
 	"github.com/bluegreen-go/bluegreen/sdk/line"
 )
 
@@ -278,7 +279,7 @@ var sections = []section{
 		"registryNamespace": {"namespace where services register", nil, "pre", nil},
 		"fromEnv":           {"for `BLUE_GREEN_NACOS_…` variables, others that hold the value", nil, "{BLUE_GREEN_NACOS_PASSWORD: PRE_PASSWORD}", nil},
 	}},
-	{"Gray rules", "The file of `bluegreen gray set`: [gray rules](gray.md).", reflect.TypeFor[store.Gray](), grayRuleFields},
+	{"Gray rules", "The file of `bluegreen gray set`: [gray rules](gray.md).", reflect.TypeFor[transition.Gray](), grayRuleFields},
 	{"Entry rule", "", reflect.TypeFor[sdk.EntryRule](), withField(entryRuleFields, "color", fieldDoc{"where matching requests go", required, "blue", colors})},
 	{"Condition", "Exactly one field, and `attribute` where a value is compared: [conditions](gray.md#conditions).", reflect.TypeFor[condition.Condition](), map[string]fieldDoc{
 		"attribute":   {"name of the attribute", nil, "user", nil},

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"github.com/bluegreen-go/bluegreen/internal/network"
+	"github.com/bluegreen-go/bluegreen/internal/system/network"
 )
 
 // Test runs f like [synctest.Test]. Meanwhile, package network uses a new [Network]. That affects the whole

@@ -19,6 +19,8 @@ import (
 
 	"github.com/nacos-group/nacos-sdk-go/v2/vo"
 
+	"github.com/bluegreen-go/bluegreen/internal/registry/jitter"
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/internal/test/leakcheck"
 	"github.com/bluegreen-go/bluegreen/internal/test/namingmodel"
 	"github.com/bluegreen-go/bluegreen/internal/test/soak"
@@ -82,7 +84,7 @@ func publish(t *testing.T, source *sdk.MemorySource, e Topology, revision int64,
 	if err != nil {
 		t.Fatal(err)
 	}
-	source.Put(sdk.IndexDataID, index)
+	source.Put(catalog.Index, index)
 	source.Put(sdk.ChannelDataID("load"), doc)
 }
 
@@ -153,7 +155,7 @@ const maxWritesPerSecond = 200
 const docPath = "README.md"
 
 // TestRegistryLoadMatchesDocs compares the table of the documentation with the simulation, and checks that the delay
-// of registry.AdviseJitter keeps its limit. The sample covers two rows of the table.
+// of jitter.Advise keeps its limit. The sample covers two rows of the table.
 func TestRegistryLoadMatchesDocs(t *testing.T) {
 	estates, jitters := []Topology{thousandProcesses}, []time.Duration{0, 5 * time.Second}
 	if *update || soak.On() {
@@ -162,7 +164,7 @@ func TestRegistryLoadMatchesDocs(t *testing.T) {
 	rows := documentedRows(t)
 	var table []string
 	for _, e := range estates {
-		loads := simulate(t, e, append(slices.Clone(jitters), registry.AdviseJitter(e.Processes(), maxWritesPerSecond)))
+		loads := simulate(t, e, append(slices.Clone(jitters), jitter.Advise(e.Processes(), maxWritesPerSecond)))
 		if l := loads[len(jitters)]; l.PeakWritesPerSecond > maxWritesPerSecond {
 			t.Errorf("%d processes with the advised jitter: %d writes in a second, want at most %d", e.Processes(), l.PeakWritesPerSecond, maxWritesPerSecond)
 		}
@@ -228,14 +230,14 @@ func areRowsSimilar(a, b string) bool {
 	return true
 }
 
-// TestJitterAdviceMatchesDocs compares the second table with the results of registry.AdviseJitter.
+// TestJitterAdviceMatchesDocs compares the second table with the results of jitter.Advise.
 func TestJitterAdviceMatchesDocs(t *testing.T) {
 	limits := []float64{100, 200, 500, 1000}
 	table := []string{"| records | 100/s | 200/s | 500/s | 1000/s |", "|--:|--:|--:|--:|--:|"}
 	for _, n := range []int{200, 500, 1000, 2000, 5000, 10000} {
 		line := fmt.Sprintf("| %d |", n)
 		for _, limit := range limits {
-			line += fmt.Sprintf(" %v |", registry.AdviseJitter(n, limit))
+			line += fmt.Sprintf(" %v |", jitter.Advise(n, limit))
 		}
 		table = append(table, line)
 	}

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/internal/test/login"
 	"github.com/bluegreen-go/bluegreen/internal/test/tempdir"
@@ -67,7 +68,7 @@ func (r *Rules) Publish(ch *sdk.Channel) {
 	r.publishDocument(sdk.ChannelDataID(ch.Name), ch)
 	r.index.Channels[ch.Name] = ch.Revision
 	r.index.Revision++
-	r.publishDocument(sdk.IndexDataID, &r.index)
+	r.publishDocument(catalog.Index, &r.index)
 }
 
 func (r *Rules) publishDocument(dataID string, d interface{ Document() (string, error) }) {

@@ -11,10 +11,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/control/gate"
-	"github.com/bluegreen-go/bluegreen/control/run"
-	"github.com/bluegreen-go/bluegreen/control/store"
-	"github.com/bluegreen-go/bluegreen/internal/outcome"
+	"github.com/bluegreen-go/bluegreen/internal/control/release"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/control/verdict"
+	"github.com/bluegreen-go/bluegreen/internal/report/outcome"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -141,8 +142,8 @@ func (f *train) scale(color sdk.Color, each int, isNew bool) {
 	}
 }
 
-// Deploy implements [run.Deployer].
-func (f *train) Deploy(_ context.Context, d run.Deployment) error {
+// Deploy implements [steps.Deployer].
+func (f *train) Deploy(_ context.Context, d record.Deployment) error {
 	f.mu.Lock()
 	old, each := slices.Concat(f.servers[d.Color]...), f.size*9/10/len(f.services)/2
 	clear(f.servers[d.Color])
@@ -153,7 +154,7 @@ func (f *train) Deploy(_ context.Context, d run.Deployment) error {
 	}
 	f.mu.Unlock()
 	stop(old)
-	time.Sleep(store.AdviseJitter(f.size) + 10*time.Second)
+	time.Sleep(store.RecommendedJitter(f.size) + 10*time.Second)
 	return nil
 }
 
@@ -185,7 +186,7 @@ func (f *train) simulateSecond(second int) {
 		return
 	}
 	rules, due := f.gateways[0].Rules(), &f.timeouts[second%timeout]
-	if part := gate.Part(rules.Channel(channel).Share, sdk.Blue); part > 0 || len(f.shares) > 0 {
+	if part := verdict.Part(rules.Channel(channel).Share, sdk.Blue); part > 0 || len(f.shares) > 0 {
 		f.shares = slices.Compact(append(f.shares, part))
 	}
 	for _, end := range *due {
@@ -206,7 +207,7 @@ func (f *train) simulateSecond(second int) {
 			*due = append(*due, func() { f.countAtGateway(gateway, color, seed, true) })
 			continue
 		}
-		fails := meetsFault || f.rand.Float64() < gate.UsualFailures
+		fails := meetsFault || f.rand.Float64() < verdict.UsualFailures
 		pick(f.servers[color][1+f.rand.IntN(len(f.services)-1)]).count(outcome.Call, method, color, seed, false)
 		server.count(outcome.Call, method, color, seed, fails)
 		f.countAtGateway(gateway, color, seed, fails)
@@ -233,8 +234,8 @@ func (f *train) results() (harm int, shares []float64) {
 // release begins a release with the random delay of the full fleet, and runs it.
 func (f *train) release(steps string) (stopRunner func()) {
 	text := fmt.Sprintf("apiVersion: bluegreen/v1\nchannel: %s\nrelease: v2\nfirst: blue\ndeploy: {command: \"true\"}\njitter: %s\nramp: %s\n",
-		channel, max(time.Millisecond, store.AdviseJitter(f.size)), steps)
-	_, err := run.NewRunner(f.store, run.WithDeployer(f)).Begin(f.t.Context(), text)
+		channel, max(time.Millisecond, store.RecommendedJitter(f.size)), steps)
+	_, err := release.NewRunner(f.store, release.WithDeployer(f)).Begin(f.t.Context(), text)
 	f.must(err)
 	return f.startRunner()
 }
@@ -242,14 +243,14 @@ func (f *train) release(steps string) (stopRunner func()) {
 func (f *train) startRunner() (stopRunner func()) {
 	ctx, cancel := context.WithCancel(f.t.Context())
 	var runner sync.WaitGroup
-	runner.Go(func() { _, _ = run.NewRunner(f.store, run.WithDeployer(f)).Run(ctx, channel) })
+	runner.Go(func() { _, _ = release.NewRunner(f.store, release.WithDeployer(f)).Run(ctx, channel) })
 	stopRunner = func() { cancel(); runner.Wait() }
 	f.t.Cleanup(stopRunner)
 	return stopRunner
 }
 
-func (f *train) record() *run.Record {
-	rec, err := run.NewRunner(f.store).Get(f.t.Context(), channel)
+func (f *train) record() *record.Record {
+	rec, err := release.NewRunner(f.store).Get(f.t.Context(), channel)
 	f.must(err)
 	return rec
 }

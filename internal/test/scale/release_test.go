@@ -13,9 +13,11 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/bluegreen-go/bluegreen/control/plan"
-	"github.com/bluegreen-go/bluegreen/control/run"
-	"github.com/bluegreen-go/bluegreen/internal/outcome"
+	"github.com/bluegreen-go/bluegreen/internal/control/plan"
+	"github.com/bluegreen-go/bluegreen/internal/control/release"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
+	"github.com/bluegreen-go/bluegreen/internal/report/outcome"
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -59,7 +61,7 @@ func TestRampGrowsFromItsStartRate(t *testing.T) {
 			t.Errorf("got the shares %v, want %v", got, want)
 		}
 		var stored struct{ Plan string }
-		text, err := f.store.Load(t.Context(), run.Prefix+channel)
+		text, err := f.store.Load(t.Context(), catalog.Release+channel)
 		f.must(errors.Join(err, yaml.Unmarshal([]byte(text), &stored)))
 		if p, err := plan.Parse(stored.Plan); err != nil || p.Ramp.StartRate != 0 || !reflect.DeepEqual(p.Steps(), f.record().ParsedPlan().Steps()) {
 			t.Errorf("earlier versions read the plan %q, %v; want the same steps without startRate", stored.Plan, err)
@@ -72,10 +74,10 @@ func inRamp(t *testing.T, test func(t *testing.T, f *train, stopRunner func())) 
 	synctest.Test(t, func(t *testing.T) {
 		f := newTrain(t, 1, soak.Pick(60, 1000), soak.Pick(300, 2000))
 		stopRunner := f.release("{steps: [1, 50], manual: true}")
-		for f.awaitShare(0.01, 0.01); f.record().State.Status != run.Waiting; {
+		for f.awaitShare(0.01, 0.01); f.record().State.Status != record.Waiting; {
 			time.Sleep(5 * time.Second)
 		}
-		_, err := run.NewRunner(f.store).Submit(t.Context(), channel, run.Continue, "")
+		_, err := release.NewRunner(f.store).Submit(t.Context(), channel, record.Continue, "")
 		f.must(err)
 		f.awaitShare(0.5, 0.5)
 		time.Sleep(30 * time.Second)
@@ -126,7 +128,7 @@ func TestSickHostIsNotBlamedOnTheCode(t *testing.T) {
 		f.mu.Unlock()
 		f.setFault(func(p *process, _ *rand.Rand) (bool, bool) { return p == witness, false })
 		time.Sleep(2 * time.Minute)
-		if state := f.record().State; state.Status != run.Waiting {
+		if state := f.record().State; state.Status != record.Waiting {
 			t.Errorf("the release is %+v, want waiting", state)
 		}
 	})

@@ -12,11 +12,12 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/control/store"
-	"github.com/bluegreen-go/bluegreen/internal/inventory"
-	"github.com/bluegreen-go/bluegreen/internal/pause"
-	"github.com/bluegreen-go/bluegreen/internal/reportread"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/report/inventory"
+	"github.com/bluegreen-go/bluegreen/internal/report/reportread"
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/internal/test/soak"
+	"github.com/bluegreen-go/bluegreen/internal/wait/pause"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -133,7 +134,7 @@ func TestLargeRosterAndCertificateForgetNoProcess(t *testing.T) {
 		if missing, err := store.New(c).Missing(t.Context(), channel); err != nil || len(missing) != size/2 {
 			t.Errorf("got %d missing processes, %v; want the %d green ones", len(missing), err, size/2)
 		}
-		c.Put(store.CertificatePrefix+channel+".blue:1", "of another writer")
+		c.Put(catalog.Certificate+channel+".blue:1", "of another writer")
 		if cert, err := store.New(c).Certificate(t.Context(), channel, sdk.Blue); cert != nil || err != nil {
 			t.Errorf("got a certificate: %t, %v; want none after a page was replaced", cert != nil, err)
 		}

@@ -8,9 +8,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/control/gate"
-	"github.com/bluegreen-go/bluegreen/control/store"
-	"github.com/bluegreen-go/bluegreen/internal/outcome"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/control/verdict"
+	"github.com/bluegreen-go/bluegreen/internal/report/outcome"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -35,7 +35,7 @@ func reportRounds() (rounds [][]sdk.Report) {
 			counts := recorder.Channel(channel)
 			for range 50 {
 				key := outcome.Key{Color: outcome.Color(color), Name: names[int(math.Pow(31, r.Float64()))]}
-				counts.CountRequest(&outcome.Request{Key: key, Seed: r.Uint32(), HasFailed: r.Float64() < gate.UsualFailures, Took: time.Duration(15e6 * math.Exp(0.8*r.NormFloat64()))})
+				counts.CountRequest(&outcome.Request{Key: key, Seed: r.Uint32(), HasFailed: r.Float64() < verdict.UsualFailures, Took: time.Duration(15e6 * math.Exp(0.8*r.NormFloat64()))})
 			}
 			if round := second/gap - 1; second%gap == 0 {
 				of := sdk.ChannelReport{Channel: channel, Totals: counts.TotalsText(now, 1<<26, 100), Outcomes: counts.Text(now, pace)}
@@ -52,11 +52,11 @@ func BenchmarkVerdict(b *testing.B) {
 	for i := range 100 {
 		ch.Services = append(ch.Services, fmt.Sprint("service-", i))
 	}
-	var runner gate.Monitor
-	var trial gate.Trial
+	var runner verdict.Monitor
+	var trial verdict.Trial
 	load := store.NewMemory().Load
 	for _, round := range reportRounds() {
-		trial = gate.Trial{Channel: ch, New: sdk.Blue, Now: round[0].At}
+		trial = verdict.Trial{Channel: ch, New: sdk.Blue, Now: round[0].At}
 		for i := range len(ch.Services) * len(round) {
 			r := round[i%len(round)]
 			r.Identity.Service, r.Identity.Boot, r.Identity.Host = ch.Services[i/len(round)], strconv.Itoa(i), strconv.Itoa(i)
@@ -64,13 +64,13 @@ func BenchmarkVerdict(b *testing.B) {
 		}
 		runner.Judge(b.Context(), trial, nil, load)
 	}
-	for name, judge := range map[string]func() *gate.Health{
-		"runner":  func() *gate.Health { return runner.Judge(b.Context(), trial, nil, load) },
-		"command": func() *gate.Health { return gate.Judge(trial) },
+	for name, judge := range map[string]func() *verdict.Health{
+		"runner":  func() *verdict.Health { return runner.Judge(b.Context(), trial, nil, load) },
+		"command": func() *verdict.Health { return verdict.Judge(trial) },
 	} {
 		b.Run(name, func(b *testing.B) {
 			for b.ReportAllocs(); b.Loop(); {
-				if h := judge(); h.State != gate.Healthy {
+				if h := judge(); h.State != verdict.Healthy {
 					b.Fatal(h)
 				}
 			}

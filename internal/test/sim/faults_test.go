@@ -7,7 +7,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -112,7 +113,7 @@ func (w *simulation) closeAndLoseData() {
 	w.sleepTicks(200)
 	w.close()
 	w.checker.withLock(func() { clear(w.checker.reports) }) // the loss is one more change to report
-	for _, id := range []string{sdk.IndexDataID, sdk.ChannelDataID(channelName), store.HistoryPrefix + channelName} {
+	for _, id := range []string{catalog.Index, sdk.ChannelDataID(channelName), catalog.History + channelName} {
 		w.config.put(id, "")
 	}
 	w.restart(s)

@@ -6,8 +6,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/control/store"
-	"github.com/bluegreen-go/bluegreen/registry/route"
+	"github.com/bluegreen-go/bluegreen/internal/control/fleet"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/control/store/transition"
+	"github.com/bluegreen-go/bluegreen/internal/registry/route"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -178,7 +180,7 @@ func TestOpenWaitsForServiceWithoutProcess(t *testing.T) {
 	script := func(w *simulation) {
 		_, err := w.store.With(store.WithTimeout(300*tick)).Open(w.ctx, channelName, sdk.Blue)
 		var wait *store.WaitError
-		held := errors.As(err, &wait) && slices.ContainsFunc(wait.Holds, func(h store.Blocker) bool { return h.Kind == store.Short && h.Service == "C" })
+		held := errors.As(err, &wait) && slices.ContainsFunc(wait.Holds, func(h fleet.Blocker) bool { return h.Kind == fleet.KindShort && h.Service == "C" })
 		if !held {
 			w.checker.addViolation("I1", "blue is open without C (%v)", err)
 		}
@@ -288,8 +290,8 @@ func TestBothColorsCannotDrainAtOnce(t *testing.T) {
 		w.logf("%v", err)
 		w.sleepTicks(12)
 		_, err = w.newOperator("bob").Abort(w.ctx, channelName, sdk.Green, true)
-		var rule *store.RuleError
-		if !errors.As(err, &rule) || rule.Rule != store.S2 {
+		var rule *transition.RuleError
+		if !errors.As(err, &rule) || rule.Rule != transition.RuleS2 {
 			w.checker.addViolation("model", "the second abort gets %v, want a refusal by rule S2", err)
 		}
 		w.sleepTicks(300)
@@ -364,7 +366,7 @@ func (w *simulation) activateWithoutClaim(channel string) {
 		return
 	}
 	time.Sleep(w.delay(3)) // simulates the check of the other channels
-	next, err := store.Activate(ch, sdk.Release{ID: "r1"})
+	next, err := transition.Activate(ch, sdk.Release{ID: "r1"})
 	w.must(err)
 	doc, err := next.Document()
 	if err == nil {

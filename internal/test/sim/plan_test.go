@@ -8,7 +8,8 @@ import (
 	"testing"
 	"time"
 
-	plans "github.com/bluegreen-go/bluegreen/control/run"
+	"github.com/bluegreen-go/bluegreen/internal/control/release"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -77,9 +78,9 @@ func (w *simulation) deploy(services []string, color sdk.Color) {
 // deployer deploys for a release by plan.
 type deployer struct{ sim *simulation }
 
-// Deploy implements plans.Deployer. Requests that started earlier are not checked, because their
+// Deploy implements steps.Deployer. Requests that started earlier are not checked, because their
 // callers may not know the release yet.
-func (d deployer) Deploy(_ context.Context, what plans.Deployment) error {
+func (d deployer) Deploy(_ context.Context, what record.Deployment) error {
 	if !d.sim.checker.isReleaseActive.Load() {
 		d.sim.checker.ignoreEarlierRequests()
 	}
@@ -88,14 +89,14 @@ func (d deployer) Deploy(_ context.Context, what plans.Deployment) error {
 }
 
 func (w *simulation) releaseByPlan() {
-	r := plans.NewRunner(w.store, plans.WithDeployer(deployer{w}), plans.WithObserver(func(c plans.Change) { w.logf("%s", c) }))
+	r := release.NewRunner(w.store, release.WithDeployer(deployer{w}), release.WithObserver(func(c record.Change) { w.logf("%s", c) }))
 	if _, err := r.Begin(w.ctx, fmt.Sprintf(releasePlan, channelName, verifyTime)); err != nil {
 		w.fatal(err)
 		return
 	}
 	rec, err := r.Run(w.ctx, channelName)
 	w.must(err)
-	if rec != nil && rec.State.Status != plans.Completed {
+	if rec != nil && rec.State.Status != record.Completed {
 		w.fatal(fmt.Errorf("the release ended as %s", rec.State.Status))
 	}
 }

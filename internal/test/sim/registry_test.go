@@ -7,10 +7,10 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
 	"github.com/nacos-group/nacos-sdk-go/v2/vo"
 
+	"github.com/bluegreen-go/bluegreen/internal/registry/route"
+	"github.com/bluegreen-go/bluegreen/internal/registry/route/view"
 	"github.com/bluegreen-go/bluegreen/internal/test/namingmodel"
 	"github.com/bluegreen-go/bluegreen/registry"
-	"github.com/bluegreen-go/bluegreen/registry/route"
-	"github.com/bluegreen-go/bluegreen/registry/route/view"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 

@@ -7,7 +7,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/control/store/transition"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -313,7 +314,7 @@ func (w *simulation) runRandomOperation(s *store.Store) (err error) {
 // tolerateConflict accepts the errors that an operator gets after another one was faster.
 func (w *simulation) tolerateConflict(err error) {
 	w.logf("the operator gets: %v", err)
-	var rule *store.RuleError
+	var rule *transition.RuleError
 	if err != nil && !errors.Is(err, sdk.ErrConflict) && !errors.As(err, &rule) {
 		w.must(err)
 	}

@@ -12,7 +12,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -209,7 +210,7 @@ func (w *simulation) publishInitialRules() {
 		index.Owners = map[string]string{}
 	}
 	w.putDocument(sdk.ChannelDataID(channelName), ch)
-	w.putDocument(sdk.IndexDataID, index)
+	w.putDocument(catalog.Index, index)
 	w.checker.onPublish(ch)
 }
 

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/bluegreen-go/bluegreen/internal/freeport"
+	"github.com/bluegreen-go/bluegreen/internal/system/freeport"
 )
 
 // FrontNacos opens TLS ports that forward to the HTTP port of a Nacos and to its gRPC port, which

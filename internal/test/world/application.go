@@ -14,7 +14,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/bggrpc"
 	"github.com/bluegreen-go/bluegreen/bghttp"
-	"github.com/bluegreen-go/bluegreen/internal/network"
+	"github.com/bluegreen-go/bluegreen/internal/system/network"
 )
 
 // Application replaces the model's code and users with the handlers and clients of a test. Its story needs services=3.

@@ -6,8 +6,8 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/control/timeline"
-	"github.com/bluegreen-go/bluegreen/internal/pause"
+	"github.com/bluegreen-go/bluegreen/internal/control/status/timeline"
+	"github.com/bluegreen-go/bluegreen/internal/wait/pause"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -114,7 +114,7 @@ func (j *judge) checkLedger() {
 	if err != nil { // an event has lost it
 		return
 	}
-	users := rec.Timeline(timeline.Input{}).Users.Text.String()
+	users := timeline.Of(rec, timeline.Input{}).Users.Text.String()
 	lastChange := rec.Log[len(rec.Log)-1].At.Sub(w.appliedAt)
 	j.mu.Lock()
 	defer j.mu.Unlock()

@@ -10,9 +10,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/control/run"
-	"github.com/bluegreen-go/bluegreen/control/store"
-	"github.com/bluegreen-go/bluegreen/internal/pause"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/wait/pause"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -43,7 +43,7 @@ type deployer struct {
 }
 
 // admit ends the previous deployment of the colour. It refuses an outdated one, as the manual asks.
-func (d *deployer) admit(ctx context.Context, next *run.Deployment) (context.Context, error) {
+func (d *deployer) admit(ctx context.Context, next *record.Deployment) (context.Context, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if next.Fence < d.fence {
@@ -58,7 +58,7 @@ func (d *deployer) admit(ctx context.Context, next *run.Deployment) (context.Con
 }
 
 func (w *world) serveDeployment(out http.ResponseWriter, in *http.Request) error {
-	d, ctx := &run.Deployment{}, in.Context()
+	d, ctx := &record.Deployment{}, in.Context()
 	if err := errors.Join(ctx.Err(), json.NewDecoder(in.Body).Decode(d)); err != nil {
 		return err
 	}
@@ -75,7 +75,7 @@ func (w *world) serveDeployment(out http.ResponseWriter, in *http.Request) error
 	return context.Cause(in.Context())
 }
 
-func (w *world) beginDeployment(ctx context.Context, d *run.Deployment) error {
+func (w *world) beginDeployment(ctx context.Context, d *record.Deployment) error {
 	w.judge.onDeployment(d.Color)
 	w.checkServices(d)
 	if w.Train > 0 {
@@ -93,7 +93,7 @@ func (w *world) beginDeployment(ctx context.Context, d *run.Deployment) error {
 	return nil
 }
 
-func (w *world) deploy(ctx context.Context, d *run.Deployment) error {
+func (w *world) deploy(ctx context.Context, d *record.Deployment) error {
 	for i, service := range d.Services {
 		if !pause.For(ctx, deployPauses[w.Deploy]+100*ms) {
 			return ctx.Err()

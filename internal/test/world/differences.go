@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/bluegreen-go/bluegreen/control/run"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -159,7 +159,7 @@ func (m membership) judgeEnd() {
 
 // checkServices checks that a deployment names the services of its code. A batch names a part of them, and so may
 // a deployment after a fault.
-func (w *world) checkServices(d *run.Deployment) {
+func (w *world) checkServices(d *record.Deployment) {
 	isFault := func(e Event) bool { return !slices.Contains([]string{"abort", "retry", "give-up", "rollback"}, e.Kind) }
 	if w.Differs == "" || w.Deploy == deployInBatches || slices.ContainsFunc(w.Events, isFault) {
 		return

@@ -10,9 +10,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/control/store"
-	"github.com/bluegreen-go/bluegreen/control/web"
-	"github.com/bluegreen-go/bluegreen/internal/pause"
+	"github.com/bluegreen-go/bluegreen/internal/control/panel"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/wait/pause"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 )
 
@@ -51,7 +51,7 @@ func (w *world) readPanel(ctx context.Context) {
 		return
 	}
 	defer func() { _ = backend.Close(context.WithoutCancel(ctx)) }()
-	panel, err := web.New(store.New(backend), web.WithoutLogin(), web.WithLogger(silent))
+	panel, err := panel.New(store.New(backend), panel.WithoutLogin(), panel.WithLogger(silent))
 	if w.judge.checkSetup(err); err != nil {
 		return
 	}

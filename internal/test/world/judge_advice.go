@@ -3,8 +3,8 @@ package world
 import (
 	"slices"
 
-	"github.com/bluegreen-go/bluegreen/control/run"
-	"github.com/bluegreen-go/bluegreen/control/view"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
+	"github.com/bluegreen-go/bluegreen/internal/control/status"
 )
 
 // The advice must add no error to those of the gate, which have their own counts. So these checks leave out the stops at
@@ -12,19 +12,19 @@ import (
 
 // checkAdvice checks that the next action neither takes good code back nor keeps bad code. areUsersHurt means that
 // requests have met harm for a while.
-func (j *judge) checkAdvice(b *view.Board, areUsersHurt bool) {
+func (j *judge) checkAdvice(b *status.Board, areUsersHurt bool) {
 	w, state, next := j.world, b.Release.State, b.Timeline.Next
-	isStoppedByGate := state.IsAsking || slices.ContainsFunc(b.Release.Log, func(c run.Change) bool { return c.Input == run.GateBad && c.Why == state.Why })
-	if isStoppedByGate || j.hasTurnedBack.Load() || state.IsRollback() || state.Status == run.Aborting || state.Status == run.Aborted {
+	isStoppedByGate := state.IsAsking || slices.ContainsFunc(b.Release.Log, func(c record.Change) bool { return c.Input == record.GateBad && c.Why == state.Why })
+	if isStoppedByGate || j.hasTurnedBack.Load() || state.IsRollback() || state.Status == record.Aborting || state.Status == record.Aborted {
 		return
 	}
 	isCodeGood := w.isSound() && !w.hasEvent("bad") && !w.hasEvent("age") && !w.hasEvent("spoil")
-	switch input := run.Input(next.Command); {
-	case input == run.Rollback && isCodeGood && state.Status == run.Waiting:
+	switch input := record.Input(next.Command); {
+	case input == record.Rollback && isCodeGood && state.Status == record.Waiting:
 		j.breaks(wellAdvised, "the code is good, and the next action is %s", next.Text(channelName))
-	case input == run.Rollback && isCodeGood && w.hasOnlyBystanderTrouble():
+	case input == record.Rollback && isCodeGood && w.hasOnlyBystanderTrouble():
 		j.breaks(wellAdvised, "only a bystander has trouble, and the next action is %s", next.Text(channelName))
-	case input == run.Continue && areUsersHurt && w.hasOnlyBadCode():
+	case input == record.Continue && areUsersHurt && w.hasOnlyBadCode():
 		j.breaks(wellAdvised, "bad code hurts users, and the next action is %s", next.Text(channelName))
 	}
 }

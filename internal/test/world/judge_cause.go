@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/control/run"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -113,9 +113,9 @@ func (j *judge) needsPersonByPlan() bool {
 }
 
 // checkCause judges a change of the release in a story whose harm has one known cause.
-func (j *judge) checkCause(rec *run.Record, c run.Change) {
+func (j *judge) checkCause(rec *record.Record, c record.Change) {
 	w, by := j.world, stopperOf(rec.State, c)
-	if c.Input == run.Witness && len(w.Events) == 1 && w.hasEvent("stale") {
+	if c.Input == record.Witness && len(w.Events) == 1 && w.hasEvent("stale") {
 		j.misjudge(blamedHealthy, "%v", c)
 	}
 	if by == ByNobody || by == ByOperator {
@@ -123,7 +123,7 @@ func (j *judge) checkCause(rec *run.Record, c run.Change) {
 	}
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	isAbort := c.Status == run.Aborting
+	isAbort := c.Status == record.Aborting
 	if share := w.rules.Load().Share; by == ByQuestion && share.Blue != share.Green {
 		j.checkCapacity()
 	}

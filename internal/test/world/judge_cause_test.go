@@ -5,18 +5,18 @@ import (
 	"testing"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/control/run"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 func TestJudgeKnowsTheAnswerToEachCause(t *testing.T) {
-	abort := run.Change{Input: run.GateBad, Status: run.Aborting}
-	stop := run.Change{Input: run.GateBad, Status: run.Failed, Why: "worse than before the release"}
-	limit := run.Change{Input: run.GateBad, Status: run.Failed, Why: "add capacity and retry"}
-	question := run.Change{Status: run.Waiting}
+	abort := record.Change{Input: record.GateBad, Status: record.Aborting}
+	stop := record.Change{Input: record.GateBad, Status: record.Failed, Why: "worse than before the release"}
+	limit := record.Change{Input: record.GateBad, Status: record.Failed, Why: "add capacity and retry"}
+	question := record.Change{Status: record.Waiting}
 	for name, tt := range map[string]struct {
 		story  string
-		change run.Change
+		change record.Change
 		want   []string
 	}{
 		"abort in a rush":         {"capacity=10 rush:150/90s@drain-green", abort, []string{blamedCode}},
@@ -37,12 +37,12 @@ func TestJudgeKnowsTheAnswerToEachCause(t *testing.T) {
 		}
 		w := &world{Story: s}
 		w.rules.Store(&sdk.Channel{Share: sdk.PerColor[int]{Green: 1}})
-		w.record.Store(&run.Record{})
+		w.record.Store(&record.Record{})
 		j := &w.judge
 		j.init(w)
 		j.onDeployment(sdk.Green)
 		j.counts.FirstHarm = time.Minute
-		j.checkCause(&run.Record{State: run.State{Status: tt.change.Status, IsAsking: tt.change.Status == run.Waiting}}, tt.change)
+		j.checkCause(&record.Record{State: record.State{Status: tt.change.Status, IsAsking: tt.change.Status == record.Waiting}}, tt.change)
 		if got := sortedKeys(j.misjudged); !slices.Equal(got, tt.want) {
 			t.Errorf("%s: got %q, want %q", name, got, tt.want)
 		}

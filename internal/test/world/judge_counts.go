@@ -6,7 +6,7 @@ import (
 	"math"
 	"strings"
 
-	"github.com/bluegreen-go/bluegreen/control/run"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 )
 
 // maxRates has the largest part of the stories of [Draw] in which each count may occur.
@@ -62,7 +62,7 @@ func (c *Counts) Add(r Result) {
 	for kind := range r.Notes {
 		c.byKind[kind]++
 	}
-	if r.Record.State.Status != run.Completed {
+	if r.Record.State.Status != record.Completed {
 		c.byKind[notCompleted]++
 	}
 }

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/bluegreen-go/bluegreen/control/run"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 )
 
 func TestCountsHaveLimitsForAnyNumberOfStories(t *testing.T) {
@@ -22,7 +22,7 @@ func TestCountsHaveLimitsForAnyNumberOfStories(t *testing.T) {
 	} {
 		var counts Counts
 		for i := range tt.stories {
-			r := Result{Record: run.Record{State: run.State{Status: run.Completed}}}
+			r := Result{Record: record.Record{State: record.State{Status: record.Completed}}}
 			if i < tt.count {
 				r.Notes = map[string]string{tt.kind: ""}
 			}

@@ -4,9 +4,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/control/gate"
-	"github.com/bluegreen-go/bluegreen/control/plan"
-	"github.com/bluegreen-go/bluegreen/control/run"
+	"github.com/bluegreen-go/bluegreen/internal/control/plan"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
+	"github.com/bluegreen-go/bluegreen/internal/control/verdict"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -24,13 +24,13 @@ type evidence struct {
 }
 
 // trackEvidence follows a change of the release.
-func (j *judge) trackEvidence(rec *run.Record, c run.Change) {
+func (j *judge) trackEvidence(rec *record.Record, c record.Change) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	switch c.Input {
 	case "begin":
 		j.evidence = evidence{}
-	case run.Continue, run.Override:
+	case record.Continue, record.Override:
 		j.evidence.hasWord = true
 	}
 	if !rec.State.IsAsking {
@@ -54,7 +54,7 @@ func (j *judge) countEvidence(kind string, p *process) {
 }
 
 // isMovingForward reports whether the runner, and not an operator or a way back, decides on the present step.
-func isMovingForward(rec *run.Record, phase plan.Phase) bool {
+func isMovingForward(rec *record.Record, phase plan.Phase) bool {
 	if rec.ParsedPlan() == nil || rec.State.Over() || rec.State.IsRollback() || rec.State.ReturnsFirstColor() {
 		return false
 	}
@@ -65,7 +65,7 @@ func isMovingForward(rec *run.Record, phase plan.Phase) bool {
 func (j *judge) checkShareEvidence(before, now *sdk.Channel) {
 	rec, e := j.world.record.Load(), j.evidence
 	hasBothCodes := isMovingForward(rec, plan.Ramping) || isMovingForward(rec, plan.Verifying)
-	if !hasBothCodes || now.Release.ByHand || gate.Part(now.Share, sdk.Blue) <= gate.Part(before.Share, sdk.Blue) {
+	if !hasBothCodes || now.Release.ByHand || verdict.Part(now.Share, sdk.Blue) <= verdict.Part(before.Share, sdk.Blue) {
 		return
 	}
 	if now.Share.Green == 0 && len(e.hasWorked) == 0 && e.oldCalls >= busyCalls && !e.hasWord {

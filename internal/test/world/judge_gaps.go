@@ -3,7 +3,7 @@ package world
 import (
 	"strings"
 
-	"github.com/bluegreen-go/bluegreen/internal/census"
+	"github.com/bluegreen-go/bluegreen/internal/report/census"
 )
 
 // falseNotice is the promise that a release names no work outside its control, because no story has an oversight.

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/control/run"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 )
 
 const (
@@ -42,19 +42,19 @@ func (s Stopper) String() string {
 }
 
 // stopperOf returns the cause of the stop that a change begins, or [ByNobody].
-func stopperOf(state run.State, c run.Change) Stopper {
+func stopperOf(state record.State, c record.Change) Stopper {
 	switch {
-	case c.Input == run.Abort, c.Input == run.Rollback:
+	case c.Input == record.Abort, c.Input == record.Rollback:
 		return ByOperator
 	case state.IsAsking && c.Event.Cause == "processes":
 		return ByVerdict
 	case state.IsAsking:
 		return ByQuestion
-	case c.Input == run.GateBad && c.Status == run.Aborting:
+	case c.Input == record.GateBad && c.Status == record.Aborting:
 		return ByVerdict
-	case c.Input == run.GateBad && !strings.HasPrefix(c.Why, "gate "):
+	case c.Input == record.GateBad && !strings.HasPrefix(c.Why, "gate "):
 		return ByBaseline
-	case c.Status == run.Failed:
+	case c.Status == record.Failed:
 		return ByFailedStep
 	}
 	return ByNobody
@@ -70,7 +70,7 @@ type attempt struct {
 }
 
 // trackStops records a stop, and begins a new attempt when an operator lets the release continue.
-func (j *judge) trackStops(rec *run.Record, c run.Change) {
+func (j *judge) trackStops(rec *record.Record, c record.Change) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	if by := stopperOf(rec.State, c); by != ByNobody {
@@ -78,7 +78,7 @@ func (j *judge) trackStops(rec *run.Record, c run.Change) {
 		j.keepFirstStopper(by)
 		return
 	}
-	isContinued := c.Input == run.Retry || c.Input == run.Continue
+	isContinued := c.Input == record.Retry || c.Input == record.Continue
 	isGoingBack := rec.State.ReturnsFirstColor() || rec.State.IsRollback()
 	if j.attempt.isStopped && isContinued && !isGoingBack {
 		j.attempt = attempt{}
@@ -114,7 +114,7 @@ func (j *judge) onOverload() {
 func (j *judge) onHarm(p *process) {
 	w := j.world
 	status := w.record.Load().State.Status
-	isInProgress := status == run.Running || status == run.Holding
+	isInProgress := status == record.Running || status == record.Holding
 	canAct := w.schedule.pendingEvents.Load() == 0 && !w.operator.hasLostPlan.Load() && len(w.running(runnerCommands...)) > 0
 	isBadCode := w.badCode.Load().kindOn(p.host, p.code()) != ""
 	j.mu.Lock()

@@ -3,20 +3,20 @@ package world
 import (
 	"testing"
 
-	"github.com/bluegreen-go/bluegreen/control/run"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 )
 
 func TestStopExcusesHarmUntilTheReleaseContinues(t *testing.T) {
 	type change struct {
-		input run.Input
-		state run.State
+		input record.Input
+		state record.State
 	}
-	fail := change{run.Fail, run.State{Status: run.Failed}}
-	abort := change{run.GateBad, run.State{Status: run.Aborting}}
-	ask := change{"ask", run.State{Status: run.Waiting, IsAsking: true}}
-	retry := change{run.Retry, run.State{Status: run.Running}}
-	promote := change{run.Continue, run.State{Status: run.Running}}
-	retryWayBack := change{run.Retry, run.State{Status: run.Running, Back: true}}
+	fail := change{record.Fail, record.State{Status: record.Failed}}
+	abort := change{record.GateBad, record.State{Status: record.Aborting}}
+	ask := change{"ask", record.State{Status: record.Waiting, IsAsking: true}}
+	retry := change{record.Retry, record.State{Status: record.Running}}
+	promote := change{record.Continue, record.State{Status: record.Running}}
+	retryWayBack := change{record.Retry, record.State{Status: record.Running, Back: true}}
 	for name, tt := range map[string]struct {
 		changes     []change
 		wantExcused bool
@@ -29,7 +29,7 @@ func TestStopExcusesHarmUntilTheReleaseContinues(t *testing.T) {
 	} {
 		j := judge{attempt: attempt{isHarmAnnounced: true}}
 		for _, c := range tt.changes {
-			j.trackStops(&run.Record{State: c.state}, run.Change{Input: c.input, Status: c.state.Status})
+			j.trackStops(&record.Record{State: c.state}, record.Change{Input: c.input, Status: c.state.Status})
 		}
 		if want := (attempt{isStopped: tt.wantExcused, isHarmAnnounced: tt.wantExcused}); j.attempt != want {
 			t.Errorf("%s: got %+v, want %+v", name, j.attempt, want)

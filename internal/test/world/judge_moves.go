@@ -5,9 +5,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/control/gate"
-	"github.com/bluegreen-go/bluegreen/control/run"
-	"github.com/bluegreen-go/bluegreen/internal/pause"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
+	"github.com/bluegreen-go/bluegreen/internal/control/verdict"
+	"github.com/bluegreen-go/bluegreen/internal/wait/pause"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -92,24 +92,24 @@ func (l *moveLog) count(r *request, isSuccess bool) {
 }
 
 // trackMoves follows a change of the release. A move lasts until the plan or an operator sets the share again.
-func (j *judge) trackMoves(rec *run.Record, c run.Change) {
-	isLeftDead := c.Status == run.Failed && !j.hasOtherFaults() && j.isGreenDead()
+func (j *judge) trackMoves(rec *record.Record, c record.Change) {
+	isLeftDead := c.Status == record.Failed && !j.hasOtherFaults() && j.isGreenDead()
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	l := &j.moves
-	isByOperator := slices.Contains(run.OperatorInputs, c.Input)
-	hasWitnessOpened := l.hasWitness && c.Input == run.Done && c.Step == "open green"
+	isByOperator := slices.Contains(record.OperatorInputs, c.Input)
+	hasWitnessOpened := l.hasWitness && c.Input == record.Done && c.Step == "open green"
 	switch {
-	case c.Input == run.Witness: // judge_witness.go judges its deployment
+	case c.Input == record.Witness: // judge_witness.go judges its deployment
 		l.present = nil
 		l.hasWitness = true
 		j.markWitness()
-	case hasWitnessOpened && rec.Code.Green.Runs == run.OldCode, c.Event.Kind == "move" && l.present == nil:
+	case hasWitnessOpened && rec.Code.Green.Runs == record.OldCode, c.Event.Kind == "move" && l.present == nil:
 		l.present = &move{j.world.rules.Load().Share, len(l.intervals) - 1}
-	case isByOperator, hasWitnessOpened, c.Status == run.Aborting, c.Input == "begin":
+	case isByOperator, hasWitnessOpened, c.Status == record.Aborting, c.Input == "begin":
 		l.present = nil
 		l.hasWitness = false
-	case c.Event.Kind == "resume", c.Event.Kind == "load-test", c.Input == run.Shift && c.Why == "":
+	case c.Event.Kind == "resume", c.Event.Kind == "load-test", c.Input == record.Shift && c.Why == "":
 		l.present = nil
 	case l.hasWitness && isLeftDead:
 		j.breaks(revived, "the release has stopped, and the witness has left green dead: %v", c)
@@ -166,11 +166,11 @@ func (j *judge) checkMove() {
 	const count, before = int(moveLimit/moveInterval) + 1, 3
 	l := &j.moves
 	share := j.world.rules.Load().Share
-	if l.present == nil || len(l.intervals)-l.present.first < count || gate.Part(share, sdk.Blue) == gate.Part(l.present.from, sdk.Blue) {
+	if l.present == nil || len(l.intervals)-l.present.first < count || verdict.Part(share, sdk.Blue) == verdict.Part(l.present.from, sdk.Blue) {
 		return
 	}
 	loser := sdk.Blue
-	if gate.Part(share, sdk.Blue) > gate.Part(l.present.from, sdk.Blue) {
+	if verdict.Part(share, sdk.Blue) > verdict.Part(l.present.from, sdk.Blue) {
 		loser = sdk.Green
 	}
 	last := l.intervals[len(l.intervals)-count:]

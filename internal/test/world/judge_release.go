@@ -7,8 +7,8 @@ import (
 
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
 
-	"github.com/bluegreen-go/bluegreen/control/run"
-	"github.com/bluegreen-go/bluegreen/internal/pause"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
+	"github.com/bluegreen-go/bluegreen/internal/wait/pause"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -27,8 +27,8 @@ func (j *judge) isOrderly() bool {
 }
 
 // onChange judges a change of the release.
-func (j *judge) onChange(rec *run.Record, c run.Change) {
-	if c.Status == run.Aborting || rec.State.IsRollback() {
+func (j *judge) onChange(rec *record.Record, c record.Change) {
+	if c.Status == record.Aborting || rec.State.IsRollback() {
 		j.hasTurnedBack.Store(true)
 	}
 	if j.world.Train > 0 {
@@ -39,25 +39,25 @@ func (j *judge) onChange(rec *run.Record, c run.Change) {
 	j.trackMoves(rec, c)
 	j.checkCause(rec, c)
 	switch {
-	case c.Input == run.Fail && rec.State.IsRollback():
+	case c.Input == record.Fail && rec.State.IsRollback():
 		j.note("rollback had to be repeated", "%v", c)
-	case c.Status == run.Completed:
+	case c.Status == record.Completed:
 		j.checkHarmAtCompletion()
 		j.checkWorkAtCompletion()
 	case !j.hasGoodCode():
-	case c.Status == run.Failed && changes[j.world.Differs].isRefused && asksForMigration(c.Why):
-	case c.Status == run.Failed && !rec.State.Deployed && j.world.Gate == gateBehindLock:
-	case c.Input == run.GateBad && c.Status == run.Aborting:
+	case c.Status == record.Failed && changes[j.world.Differs].isRefused && asksForMigration(c.Why):
+	case c.Status == record.Failed && !rec.State.Deployed && j.world.Gate == gateBehindLock:
+	case c.Input == record.GateBad && c.Status == record.Aborting:
 		j.noteNeedless("good code was aborted", c.String())
 	case rec.State.IsAsking && j.world.DeclaresNothing && strings.Contains(c.Why, " untried"):
 	case rec.State.IsAsking && j.world.Rule != "" && strings.Contains(c.Why, "entry rule"):
 	case rec.State.IsAsking:
 		j.noteNeedless("good code needed a person", c.String())
-	case c.Status == run.Failed && strings.Contains(c.Why, "gate headroom") && j.world.fleet.hasUnequalColors():
+	case c.Status == record.Failed && strings.Contains(c.Why, "gate headroom") && j.world.fleet.hasUnequalColors():
 		j.note("excused: a colour was too small for all traffic", "%v", c)
-	case c.Status == run.Failed && j.isOrderly():
+	case c.Status == record.Failed && j.isOrderly():
 		j.breaks(unattended, "%v", c)
-	case c.Status == run.Failed:
+	case c.Status == record.Failed:
 		j.note("good code needed a person", "%v", c)
 	}
 }
@@ -118,10 +118,10 @@ func (j *judge) checkEnd() {
 }
 
 // checkFinalCode checks that all services have one code, and returns the possible ones.
-func (j *judge) checkFinalCode(rules *sdk.Channel, state run.State) []string {
+func (j *judge) checkFinalCode(rules *sdk.Channel, state record.State) []string {
 	w := j.world
 	want := []string{oldVersion}
-	if state.Status == run.Completed {
+	if state.Status == record.Completed {
 		want = []string{rules.Release.ID}
 	} else if w.operator.hasReplaced.Load() {
 		want = append(want, newVersion) // the fix may have followed an accepted release

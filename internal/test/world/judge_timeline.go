@@ -7,12 +7,15 @@ import (
 	"strings"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/control/gate"
-	"github.com/bluegreen-go/bluegreen/control/run"
-	"github.com/bluegreen-go/bluegreen/control/store"
-	"github.com/bluegreen-go/bluegreen/control/timeline"
-	"github.com/bluegreen-go/bluegreen/control/view"
-	"github.com/bluegreen-go/bluegreen/internal/pause"
+	"github.com/bluegreen-go/bluegreen/internal/control/release"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
+	"github.com/bluegreen-go/bluegreen/internal/control/response/ramp"
+	"github.com/bluegreen-go/bluegreen/internal/control/status"
+	"github.com/bluegreen-go/bluegreen/internal/control/status/timeline"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/control/verdict"
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
+	"github.com/bluegreen-go/bluegreen/internal/wait/pause"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 )
@@ -34,7 +37,7 @@ func (j *judge) watchTimeline() {
 		return
 	}
 	defer func() { _ = backend.Close(context.Background()) }()
-	watcher := view.NewWatcher(store.New(backend, store.WithRetryTimeout(0)), channelName)
+	watcher := status.NewWatcher(store.New(backend, store.WithRetryTimeout(0)), channelName)
 	var last, counts Result
 	for badIntervals := 0; pause.For(w.traffic, displayInterval); last = counts {
 		withLock(&j.mu, func() { counts = j.counts })
@@ -68,7 +71,7 @@ func (j *judge) isHarmGoingOn() bool {
 }
 
 // checkShownShare checks the traffic, and the percentage in the title of a step that is being held.
-func (j *judge) checkShownShare(b *view.Board) {
+func (j *judge) checkShownShare(b *status.Board) {
 	rules := j.world.rules.Load()
 	t := b.Timeline
 	present, ok := t.Present()
@@ -79,7 +82,7 @@ func (j *judge) checkShownShare(b *view.Board) {
 		return
 	}
 	hasShare := func(text string) bool {
-		return slices.ContainsFunc(sdk.Colors[:], func(c sdk.Color) bool { return strings.Contains(text, " "+view.Percent(rules.Share, c)) })
+		return slices.ContainsFunc(sdk.Colors[:], func(c sdk.Color) bool { return strings.Contains(text, " "+ramp.Percent(rules.Share, c)) })
 	}
 	title := present.Title.String()
 	isHeld := strings.Contains(t.Until.String(), "the hold") && strings.Contains(title, "%")
@@ -90,53 +93,53 @@ func (j *judge) checkShownShare(b *view.Board) {
 }
 
 // checkNextAction checks that each stop has an action which the release accepts.
-func (j *judge) checkNextAction(b *view.Board) {
+func (j *judge) checkNextAction(b *status.Board) {
 	status := b.Release.State.Status
 	next := b.Timeline.Next.Command
-	isStopped := needsPerson(status) || status == run.Paused
+	isStopped := needsPerson(status) || status == record.Paused
 	hasInput := next != "" && next != "run"
 	if repeated := repeatedInput(b.Release); next == "get" && repeated != "" {
 		next = string(repeated)
-	} else if next == "get" && status == run.Waiting { // the operator promotes after the doubt has ended
-		next = string(run.Continue)
+	} else if next == "get" && status == record.Waiting { // the operator promotes after the doubt has ended
+		next = string(record.Continue)
 	}
-	if (isStopped || hasInput) && !slices.Contains(b.Legal(), run.Input(next)) {
+	if (isStopped || hasInput) && !slices.Contains(b.Legal(), record.Input(next)) {
 		j.breaks(helpful, "the next action is %q while the release is %s; it accepts %v", next, status, b.Legal())
 	}
 }
 
 // checkNothingIsHealthy judges a timeline while users suffer. They may have suffered before the release too, and only
 // the comparison of the colours shows rejections.
-func (j *judge) checkNothingIsHealthy(b *view.Board) {
+func (j *judge) checkNothingIsHealthy(b *status.Board) {
 	t := b.Timeline
 	bad := j.world.badCode.Load()
 	if b.Release.Baseline("").Failed > sufferingPart/4 || bad != nil && bad.kind == "rejects" {
 		return
 	}
-	clearsCode := strings.HasPrefix(t.Verdict, "healthy") || b.Health != nil && b.Health.State == gate.Healthy
+	clearsCode := strings.HasPrefix(t.Verdict, "healthy") || b.Health != nil && b.Health.State == verdict.Healthy
 	if t.Users.State == timeline.AsBefore || clearsCode && !j.world.hasOnlyBystanderTrouble() {
 		j.breaks(truthful, "users suffer, but it shows %q and %q", t.Users.Text, t.Verdict)
 	}
 }
 
 // readStoredRelease returns the release as the displays get it, with its plan.
-func (w *world) readStoredRelease() (*run.Record, error) {
+func (w *world) readStoredRelease() (*record.Record, error) {
 	documents := store.NewMemory()
 	withLock(&w.nacos.mu, func() {
-		for _, id := range []string{run.Prefix + channelName, run.RunnersPrefix + channelName} {
+		for _, id := range []string{catalog.Release + channelName, catalog.Runners + channelName} {
 			documents.Put(id, w.nacos.stored[key{sdk.Group, id}])
 		}
 	})
-	return run.NewRunner(store.New(documents)).Get(w.ctx, channelName)
+	return release.NewRunner(store.New(documents)).Get(w.ctx, channelName)
 }
 
 // nextAction returns the command that the displays advise for the stored release.
-func (w *world) nextAction() run.Input {
+func (w *world) nextAction() record.Input {
 	rec, err := w.readStoredRelease()
 	if err != nil {
 		return ""
 	}
-	next := run.Input(rec.Timeline(timeline.Input{}).Next.Command)
+	next := record.Input(timeline.Of(rec, timeline.Input{}).Next.Command)
 	if next == "get" { // the causes in this world end by themselves
 		return repeatedInput(rec)
 	}
@@ -145,9 +148,9 @@ func (w *world) nextAction() run.Input {
 
 // repeatedInput returns the last retry or rollback of a failed release, or "". If the displays advise to find the
 // cause first, the operator repeats that input afterwards.
-func repeatedInput(rec *run.Record) run.Input {
+func repeatedInput(rec *record.Record) record.Input {
 	for _, c := range slices.Backward(rec.Log) {
-		if rec.State.Status == run.Failed && (c.Input == run.Retry || c.Input == run.Rollback) {
+		if rec.State.Status == record.Failed && (c.Input == record.Retry || c.Input == record.Rollback) {
 			return c.Input
 		}
 	}

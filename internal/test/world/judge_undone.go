@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/control/run"
-	"github.com/bluegreen-go/bluegreen/internal/pause"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
+	"github.com/bluegreen-go/bluegreen/internal/wait/pause"
 )
 
 // These kinds of bad code leave few failures in its own reports, or none.
@@ -59,7 +59,7 @@ func (j *judge) watchUndoneWork() {
 	w := j.world
 	for w.hasOnlyCodeThat(undoneKinds) && pause.For(w.traffic, time.Second) {
 		undoneFor, status := j.undoneFor(), w.record.Load().State.Status
-		if status == run.Completed {
+		if status == record.Completed {
 			return
 		}
 		withLock(&j.mu, func() {

@@ -8,8 +8,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/control/run"
-	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -76,11 +76,11 @@ func (f *fleet) installedOn(g group) string {
 
 // trackWishes follows the release of a train. A deployment counts as requested from the start of its step: the next
 // runner cannot know whether an interrupted one has sent its call.
-func (j *judge) trackWishes(rec *run.Record, c run.Change) {
+func (j *judge) trackWishes(rec *record.Record, c record.Change) {
 	if len(rec.Log) == 1 {
 		j.onBegin(rec)
 	}
-	beginsDeployment := c.Input == run.Done && c.Status == run.Running && c.Event.Kind == "close"
+	beginsDeployment := c.Input == record.Done && c.Status == record.Running && c.Event.Kind == "close"
 	if !beginsDeployment {
 		return
 	}
@@ -95,7 +95,7 @@ func (j *judge) trackWishes(rec *run.Record, c run.Change) {
 }
 
 // onBegin records the plan of a release that has begun.
-func (j *judge) onBegin(rec *run.Record) {
+func (j *judge) onBegin(rec *record.Record) {
 	w, serving := j.world, sdk.Green
 	if rec.Replaces != nil {
 		serving = rec.Replaces.First.Other()
@@ -119,7 +119,7 @@ func (j *judge) onBegin(rec *run.Record) {
 
 // checkRestarts judges a call of the deployment system. It may name a service that has its code only to cancel an
 // earlier call, or if a process does not work.
-func (j *judge) checkRestarts(d *run.Deployment) {
+func (j *judge) checkRestarts(d *record.Deployment) {
 	const timeToReport = 5 * time.Second
 	w := j.world
 	for _, service := range d.Services {
@@ -151,20 +151,20 @@ func (v *wishes) onOpen(color sdk.Color) {
 }
 
 // finalCode returns the code that people have asked for, when the last release has ended with a status.
-func (v *wishes) finalCode(service string, status run.Status) string {
+func (v *wishes) finalCode(service string, status record.Status) string {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	switch {
 	case v.patched[service]:
 		return patchVersion
-	case status == run.Completed:
+	case status == record.Completed:
 		return v.wanted(service)
 	}
 	return v.atRollback[service]
 }
 
 // checkFinalVersions checks each host of a train, also those outside the channel.
-func (j *judge) checkFinalVersions(state run.State) {
+func (j *judge) checkFinalVersions(state record.State) {
 	w := j.world
 	for _, h := range w.fleet.find("") {
 		if h.color == sdk.Neutral {
@@ -178,7 +178,7 @@ func (j *judge) checkFinalVersions(state run.State) {
 	}
 	last := w.wishes.lastPlan()
 	for service, code := range last {
-		isAbandoned := state.Status != run.Completed || w.wishes.isPatched(service)
+		isAbandoned := state.Status != record.Completed || w.wishes.isPatched(service)
 		if !isAbandoned && w.wishes.finalCode(service, state.Status) != code {
 			j.breaks(exact, "the last plan was not applied: %s", w.versionsField(last))
 		}

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/control/run"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -49,7 +49,7 @@ func (j *judge) onWork(kind string, p *process, r *request) {
 
 // isDrained reports whether a colour is being deployed, or has had a certificate since it went out. It needs the lock.
 func (j *judge) isDrained(color sdk.Color) bool {
-	isValid := func(d run.Drain) bool {
+	isValid := func(d record.Drain) bool {
 		return d.Color == color && d.IsDrained && d.Revision > j.lastOpenRevision.Of(color)
 	}
 	return j.isCertified.Of(color) || slices.ContainsFunc(j.world.record.Load().Facts.Drains, isValid)

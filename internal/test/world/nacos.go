@@ -8,8 +8,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/pause"
 	"github.com/bluegreen-go/bluegreen/internal/test/namingmodel"
+	"github.com/bluegreen-go/bluegreen/internal/wait/pause"
 )
 
 const (

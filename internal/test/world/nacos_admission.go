@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/nacos/refusal"
-	"github.com/bluegreen-go/bluegreen/internal/pause"
 	"github.com/bluegreen-go/bluegreen/internal/test/namingmodel"
+	"github.com/bluegreen-go/bluegreen/internal/wait/pause"
 )
 
 // The kinds of requests that the event throttle can name, in addition to those of [namingmodel].

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/control/run"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 )
 
 // measuringTime is how long processes need until plan knows their traffic.
@@ -58,7 +58,7 @@ func (w *world) typeAdvice() {
 	awaitsFix := !w.operator.hasReplaced.Load() && slices.ContainsFunc(w.Events, func(e Event) bool { return e.Kind == "hotfix" })
 	switch {
 	case advice == nil, advice[1] == "get", awaitsFix: // status has shown all that the person could act on
-	case run.Input(advice[1]) == run.Rollback:
+	case record.Input(advice[1]) == record.Rollback:
 		w.rollBack()
 	default:
 		w.command(advice[1], channelName)

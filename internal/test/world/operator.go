@@ -8,8 +8,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/control/run"
-	"github.com/bluegreen-go/bluegreen/internal/pause"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
+	"github.com/bluegreen-go/bluegreen/internal/wait/pause"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -93,24 +94,24 @@ func (w *world) release() {
 }
 
 // lastLoggedRevision returns the last change that a person sees. Further attempts of a blocked abort are not logged.
-func lastLoggedRevision(rec *run.Record) int64 {
+func lastLoggedRevision(rec *record.Record) int64 {
 	if len(rec.Log) == 0 {
 		return 0
 	}
 	return rec.Log[len(rec.Log)-1].Revision
 }
 
-func needsPerson(s run.Status) bool {
-	return slices.Contains([]run.Status{run.Waiting, run.Failed, run.Aborted}, s)
+func needsPerson(s record.Status) bool {
+	return slices.Contains([]record.Status{record.Waiting, record.Failed, record.Aborted}, s)
 }
 
-func (o *operator) isDone(rec *run.Record) bool {
-	isAccepted := rec.State.Status == run.Completed && !o.wantsRollback.Load() && !o.isAlarmed()
-	return isAccepted || rec.State.Status == run.GivenUp || o.hasLostPlan.Load()
+func (o *operator) isDone(rec *record.Record) bool {
+	isAccepted := rec.State.Status == record.Completed && !o.wantsRollback.Load() && !o.isAlarmed()
+	return isAccepted || rec.State.Status == record.GivenUp || o.hasLostPlan.Load()
 }
 
 // react types the command for a release that has not changed for a while.
-func (w *world) react(rec *run.Record) {
+func (w *world) react(rec *record.Record) {
 	o, status := &w.operator, rec.State.Status
 	hasRunner := len(w.running(runnerCommands...)) > 0
 	next := w.nextAction()
@@ -120,32 +121,32 @@ func (w *world) react(rec *run.Record) {
 			w.startCommand("apply", w.writePlan(newVersion))
 		}
 	case o.wantsRollback.Load():
-		if len(w.running("rollback")) == 0 || status == run.Failed {
+		if len(w.running("rollback")) == 0 || status == record.Failed {
 			w.rollBack()
 		}
-	case next == run.Rollback, status == run.Completed:
-		if status == run.Aborting {
+	case next == record.Rollback, status == record.Completed:
+		if status == record.Aborting {
 			w.judge.note("an abort was blocked", "%s", rec.State.Why)
 		}
 		w.rollBack()
-	case next == run.Continue:
+	case next == record.Continue:
 		w.rollBack() // the person can neither add capacity nor mend hosts and databases
-	case status == run.Failed && asksForMigration(rec.State.Why) && !o.hasMigrated:
+	case status == record.Failed && asksForMigration(rec.State.Why) && !o.hasMigrated:
 		o.hasMigrated = w.migrate()
 		w.startCommand("retry", channelName)
 	case !hasRunner:
 		w.startCommand("run", channelName)
 	case o.interventions.Load() > 0:
 		return
-	case next == run.Resume:
+	case next == record.Resume:
 		w.startCommand("resume", channelName)
-	case next == run.Retry:
+	case next == record.Retry:
 		w.retryOrRollBack(rec)
 	}
 }
 
 // retryOrRollBack repeats a failed step a few times, with growing delays.
-func (w *world) retryOrRollBack(rec *run.Record) {
+func (w *world) retryOrRollBack(rec *record.Record) {
 	o := &w.operator
 	if o.firstFailure.IsZero() {
 		o.firstFailure = rec.Since
@@ -237,7 +238,7 @@ func (w *world) loseDocuments(e Event) {
 	if hasBackup {
 		args = []string{"restore", backup}
 	}
-	defer withLock(&w.nacos.mu, func() { o.hasLostPlan.Store(w.nacos.stored[key{sdk.Group, run.Prefix + channelName}] == "") })
+	defer withLock(&w.nacos.mu, func() { o.hasLostPlan.Store(w.nacos.stored[key{sdk.Group, catalog.Release + channelName}] == "") })
 	for range 5 {
 		if w.command(args...) || !pause.For(w.ctx, time.Minute) {
 			return

@@ -3,7 +3,7 @@ package world
 import (
 	"context"
 
-	"github.com/bluegreen-go/bluegreen/internal/progress"
+	"github.com/bluegreen-go/bluegreen/internal/report/progress"
 )
 
 var _, _ progress.Source = (*feedMember)(nil), (*member)(nil)

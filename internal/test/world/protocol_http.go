@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/bghttp"
-	"github.com/bluegreen-go/bluegreen/internal/network"
-	"github.com/bluegreen-go/bluegreen/internal/stopphase"
+	"github.com/bluegreen-go/bluegreen/internal/process/stopphase"
+	"github.com/bluegreen-go/bluegreen/internal/system/network"
 )
 
 // maxIdleConns is enough for all concurrent calls of a process.

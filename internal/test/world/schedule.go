@@ -8,8 +8,9 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/bluegreen-go/bluegreen/control/run"
-	"github.com/bluegreen-go/bluegreen/internal/pause"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
+	"github.com/bluegreen-go/bluegreen/internal/wait/pause"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -66,8 +67,8 @@ func (w *world) hasReached(moment string) bool {
 // onPublish follows the release. Nacos calls it under its lock.
 func (w *world) onPublish(dataID, content string) {
 	switch dataID {
-	case run.Prefix + channelName:
-		rec := &run.Record{}
+	case catalog.Release + channelName:
+		rec := &record.Record{}
 		w.judge.checkSetup(yaml.Unmarshal([]byte(content), rec))
 		if before := w.record.Swap(rec); len(rec.Log) > 0 && rec.Log[len(rec.Log)-1].Revision > before.Revision {
 			change := rec.Log[len(rec.Log)-1]
@@ -76,7 +77,7 @@ func (w *world) onPublish(dataID, content string) {
 			w.judge.onChange(rec, change)
 		}
 		w.reach(string(rec.State.Status))
-		if rec.Replaces != nil && rec.State.Status == run.Waiting {
+		if rec.Replaces != nil && rec.State.Status == record.Waiting {
 			w.reach("accept-fix")
 		}
 	case sdk.ChannelDataID(channelName):

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/control/run"
-	"github.com/bluegreen-go/bluegreen/internal/pause"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
+	"github.com/bluegreen-go/bluegreen/internal/wait/pause"
 )
 
 // A train is a channel of many services, released by a plan with deploy.versions. The gateway calls order and pay, and
@@ -221,7 +221,7 @@ func (w *world) move(e Event) {
 // undo types rollback once. Only a change of a released service is a reason to refuse it.
 func (w *world) undo(Event) {
 	const refused = 4
-	mustRefuse := w.record.Load().State.Status == run.Completed && w.wishes.hasDrifted()
+	mustRefuse := w.record.Load().State.Status == record.Completed && w.wishes.hasDrifted()
 	if code := <-w.startCommand("rollback", channelName).exitCode; (code == refused) != mustRefuse {
 		w.judge.breaks(exact, "rollback exits %d; a released service has changed or moved: %t", code, mustRefuse)
 	}

@@ -8,8 +8,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/control/run"
-	"github.com/bluegreen-go/bluegreen/internal/pause"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
+	"github.com/bluegreen-go/bluegreen/internal/wait/pause"
 	"github.com/bluegreen-go/bluegreen/worker"
 )
 
@@ -113,7 +113,7 @@ func (q *taskQueue) oldestWait() time.Duration {
 func (q *taskQueue) judgeEnd() {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	isBad := q.world.badCode.Load() != nil && q.world.record.Load().State.Status == run.Completed
+	isBad := q.world.badCode.Load() != nil && q.world.record.Load().State.Status == record.Completed
 	if delay := time.Since(q.nextTask); delay > taskLease && !isBad {
 		q.world.judge.breaks(stalledQueue, "the oldest task has waited for %v", delay)
 	}

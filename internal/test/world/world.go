@@ -19,7 +19,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/control/run"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/test/memnet"
 	"github.com/bluegreen-go/bluegreen/internal/test/replay"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -39,7 +39,7 @@ type Command func(ctx context.Context, out io.Writer, args []string) int
 
 // Result is what has happened in a story. Its times count from the start of apply.
 type Result struct {
-	Record   run.Record               // the release at the end
+	Record   record.Record            // the release at the end
 	Moments  map[string]time.Duration // when each moment came first, see [Event.At]
 	Requests int                      // of users
 	Exports  int                      // requests for the slow route
@@ -99,7 +99,7 @@ type world struct {
 	calls         sync.Map     // *call, by ID
 	guardBlockers atomic.Int64 // events during which the guard does not start
 	callCount     atomic.Int64
-	record        atomic.Pointer[run.Record]
+	record        atomic.Pointer[record.Record]
 	rules         atomic.Pointer[sdk.Channel]
 	spoiled       atomic.Value // the target of the event spoil
 	badCode       atomic.Pointer[badCode]
@@ -151,7 +151,7 @@ func Run(t *testing.T, command Command, s Story, seed uint64) (result Result) {
 func (w *world) run() Result {
 	ctx, end := context.WithCancel(context.Background())
 	w.ctx, w.appliedAt = ctx, time.Now().Add(bootTime+idleTime+leadTime+w.previewTime())
-	w.record.Store(&run.Record{})
+	w.record.Store(&record.Record{})
 	w.rules.Store(&sdk.Channel{})
 	w.nacos.init(w)
 	w.judge.init(w)

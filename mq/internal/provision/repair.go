@@ -9,10 +9,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/backoff"
-	"github.com/bluegreen-go/bluegreen/internal/iolock"
+	"github.com/bluegreen-go/bluegreen/internal/report/inventory"
 	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
-	"github.com/bluegreen-go/bluegreen/mq"
+	"github.com/bluegreen-go/bluegreen/internal/wait/backoff"
+	"github.com/bluegreen-go/bluegreen/internal/wait/iolock"
 )
 
 // The delays are random, so that processes that start or fail together do not ask together.
@@ -37,7 +37,7 @@ type Repairer struct {
 // brokerCheck is what the repairer knows of one broker.
 type brokerCheck struct {
 	groups     []string // of the last successful check
-	missing    []mq.MissingGroup
+	missing    []inventory.MissingGroup
 	validUntil time.Time // zero: the check must be repeated
 
 	failures retry  // of the check
@@ -56,7 +56,7 @@ func (r *retry) isDue() bool { return !time.Now().Before(r.notBefore) }
 func (r *retry) delay() { *r = retry{r.count + 1, time.Now().Add(retryDelays.Delay(r.count))} }
 
 // Repair implements RepairGroups of [mq.GroupRepairer]. An unavailable broker is not a finding.
-func (r *Repairer) Repair(ctx context.Context, topics, groups []string, mustReread bool) (missing []mq.MissingGroup) {
+func (r *Repairer) Repair(ctx context.Context, topics, groups []string, mustReread bool) (missing []inventory.MissingGroup) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	topicByBroker, checks := r.findBrokers(ctx, topics), map[remoting.Broker]*brokerCheck{}
@@ -76,7 +76,9 @@ func (r *Repairer) Repair(ctx context.Context, topics, groups []string, mustRere
 		checks[b], missing = c, append(missing, c.missing...)
 	}
 	r.checks = checks
-	return slices.DeleteFunc(missing, func(m mq.MissingGroup) bool { return m.Group != r.BaseGroup && !slices.Contains(groups, m.Group) })
+	return slices.DeleteFunc(missing, func(m inventory.MissingGroup) bool {
+		return m.Group != r.BaseGroup && !slices.Contains(groups, m.Group)
+	})
 }
 
 // findBrokers returns the brokers of the topics, each with one of its topics.
@@ -97,7 +99,7 @@ func (r *Repairer) findBrokers(ctx context.Context, topics []string) map[remotin
 }
 
 // repairBroker returns the groups that are missing after the repair.
-func (r *Repairer) repairBroker(ctx context.Context, c *brokerCheck, b remoting.Broker, topic string, groups []string) (missing []mq.MissingGroup, err error) {
+func (r *Repairer) repairBroker(ctx context.Context, c *brokerCheck, b remoting.Broker, topic string, groups []string) (missing []inventory.MissingGroup, err error) {
 	err = r.Cluster.UseGroup(ctx, b, topic, r.BaseGroup)
 	lacksBase := errors.Is(err, remoting.ErrNoGroup)
 	if err != nil && !lacksBase && !remoting.IsForbidden(err) { // the members report a refusal of their own pulls
@@ -112,7 +114,7 @@ func (r *Repairer) repairBroker(ctx context.Context, c *brokerCheck, b remoting.
 		reason = c.refusal
 	}
 	for _, group := range names {
-		missing = append(missing, mq.MissingGroup{Group: group, Broker: b.Name, Reason: reason})
+		missing = append(missing, inventory.MissingGroup{Group: group, Broker: b.Name, Reason: reason})
 	}
 	return missing, err
 }

@@ -7,7 +7,7 @@ import (
 
 	"dubbo.apache.org/dubbo-go/v3/protocol/base"
 
-	"github.com/bluegreen-go/bluegreen/internal/libversion"
+	"github.com/bluegreen-go/bluegreen/internal/process/libversion"
 )
 
 // fakeInvoker has the fields of a triple invoker. TestConnectionOfRemovedInstanceIsClosed in package

@@ -33,8 +33,8 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
 	"github.com/nacos-group/nacos-sdk-go/v2/vo"
 
-	"github.com/bluegreen-go/bluegreen/internal/backoff"
-	"github.com/bluegreen-go/bluegreen/internal/pause"
+	"github.com/bluegreen-go/bluegreen/internal/wait/backoff"
+	"github.com/bluegreen-go/bluegreen/internal/wait/pause"
 )
 
 // rereadBackoff spaces the reads of a caller. Nacos usually serves a new document within a second.

@@ -22,9 +22,9 @@ import (
 	"dubbo.apache.org/dubbo-go/v3/common/constant"
 	"dubbo.apache.org/dubbo-go/v3/metadata/mapping"
 
-	"github.com/bluegreen-go/bluegreen/internal/backoff"
-	"github.com/bluegreen-go/bluegreen/internal/pause"
-	"github.com/bluegreen-go/bluegreen/internal/readiness"
+	"github.com/bluegreen-go/bluegreen/internal/process/readiness"
+	"github.com/bluegreen-go/bluegreen/internal/wait/backoff"
+	"github.com/bluegreen-go/bluegreen/internal/wait/pause"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 

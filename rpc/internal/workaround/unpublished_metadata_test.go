@@ -13,7 +13,7 @@ import (
 	"dubbo.apache.org/dubbo-go/v3/metadata/info"
 	"dubbo.apache.org/dubbo-go/v3/metadata/report"
 
-	"github.com/bluegreen-go/bluegreen/internal/readiness"
+	"github.com/bluegreen-go/bluegreen/internal/process/readiness"
 )
 
 const disconnected = "Could not publish the metadata: client not connected, current status:STARTING"

@@ -1,8 +1,6 @@
 // Package errlogrus is for services: it counts the warnings and errors of a logrus logger, as
 // package errlog does for slog.
 //
-// This package is stable: it stays compatible, and still gets new features.
-//
 //	logrus.AddHook(errlogrus.Hook(app.Client()))
 //	logrus.WithContext(ctx).Error("payment refused")
 //

@@ -1,8 +1,6 @@
 // Package errzap is for services: it counts the warnings and errors of a zap logger, as package
 // errlog does for slog.
 //
-// This package is stable: it stays compatible, and still gets new features.
-//
 //	logger = logger.WithOptions(errzap.Option(app.Client()))
 //
 // Records of zap have no context, so they count for the colour of the process.

@@ -10,10 +10,10 @@ import (
 	"sync"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/control/web"
+	"github.com/bluegreen-go/bluegreen/internal/control/panel/state"
+	"github.com/bluegreen-go/bluegreen/internal/crossings"
+	"github.com/bluegreen-go/bluegreen/internal/crossings/receiver"
 	"github.com/bluegreen-go/bluegreen/sdk"
-	"github.com/bluegreen-go/bluegreen/tracing/crossings"
-	"github.com/bluegreen-go/bluegreen/tracing/crossings/receiver"
 )
 
 const maxSpans = 20_000
@@ -39,9 +39,9 @@ func (r *Recorder) add(s crossings.Span) {
 	r.spans = append(r.spans[max(0, len(r.spans)+1-maxSpans):], s)
 }
 
-// Traffic implements the function for [web.WithTraffic]. A span with a parent in another
+// Traffic implements the function for [panel.WithTraffic]. A span with a parent in another
 // service counts as one call.
-func (r *Recorder) Traffic(context.Context) (web.Traffic, error) {
+func (r *Recorder) Traffic(context.Context) (state.Traffic, error) {
 	r.mu.Lock()
 	spans := r.spans // add never changes an element
 	r.mu.Unlock()
@@ -60,15 +60,15 @@ func (r *Recorder) Traffic(context.Context) (web.Traffic, error) {
 		checker.Add(s, time.Time{})
 	}
 	checker.End()
-	t := web.Traffic{Edges: slices.Collect(maps.Values(edges))}
+	t := state.Traffic{Edges: slices.Collect(maps.Values(edges))}
 	for _, c := range checker.Summary().Counts {
-		t.Crossings = append(t.Crossings, web.Crossing{Channel: c.Channel, Reason: c.Reason, Count: int64(c.Count)})
+		t.Crossings = append(t.Crossings, state.Crossing{Channel: c.Channel, Reason: c.Reason, Count: int64(c.Count)})
 	}
 	return t, nil
 }
 
 // countCalls returns the calls by caller and callee.
-func countCalls(spans []crossings.Span) map[[2]string]web.Edge {
+func countCalls(spans []crossings.Span) map[[2]string]state.Edge {
 	type spanID struct {
 		trace crossings.TraceID
 		span  crossings.SpanID
@@ -77,7 +77,7 @@ func countCalls(spans []crossings.Span) map[[2]string]web.Edge {
 	for _, s := range spans {
 		services[spanID{s.Trace, s.ID}] = s.Service
 	}
-	edges := map[[2]string]web.Edge{}
+	edges := map[[2]string]state.Edge{}
 	for _, s := range spans {
 		caller := services[spanID{s.Trace, s.Parent}]
 		if caller == "" || caller == s.Service {

@@ -13,10 +13,10 @@ import (
 	tracepb "go.opentelemetry.io/proto/otlp/trace/v1"
 	"google.golang.org/protobuf/proto"
 
-	"github.com/bluegreen-go/bluegreen/control/web"
+	"github.com/bluegreen-go/bluegreen/internal/control/panel/state"
+	"github.com/bluegreen-go/bluegreen/internal/crossings"
 	"github.com/bluegreen-go/bluegreen/internal/test/leakcheck"
 	"github.com/bluegreen-go/bluegreen/sdk"
-	"github.com/bluegreen-go/bluegreen/tracing/crossings"
 )
 
 func TestMain(m *testing.M) { leakcheck.Main(m) }
@@ -54,9 +54,9 @@ func TestTrafficCountsCallsAndCrossings(t *testing.T) {
 			t.Errorf("as %s: got %d, want %d: %s", kind, res.Code, want, res.Body)
 		}
 	}
-	want := web.Traffic{
-		Edges:     []web.Edge{{From: "gateway", To: "order", Calls: sdk.Both[int64](1), Crossed: 1}},
-		Crossings: []web.Crossing{{Channel: "checkout", Reason: crossings.Unexplained, Count: 1}},
+	want := state.Traffic{
+		Edges:     []state.Edge{{From: "gateway", To: "order", Calls: sdk.Both[int64](1), Crossed: 1}},
+		Crossings: []state.Crossing{{Channel: "checkout", Reason: crossings.Unexplained, Count: 1}},
 	}
 	if got, err := r.Traffic(t.Context()); err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v, %v, want %+v", got, err, want)

@@ -12,8 +12,9 @@ import (
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/connect"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/exit"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/printer"
-	"github.com/bluegreen-go/bluegreen/control/given"
-	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/control/fleet"
+	"github.com/bluegreen-go/bluegreen/internal/control/plan/given"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
 )
 
 // Environment contains what a run needs from its process.
@@ -68,7 +69,7 @@ func printError(out *printer.Printer, err error) {
 	failure := struct {
 		Error    string          `json:"error"`
 		Exit     int             `json:"exit"`
-		Blockers []store.Blocker `json:"holds,omitempty"`
+		Blockers []fleet.Blocker `json:"holds,omitempty"`
 	}{Error: err.Error(), Exit: exit.Code(err)}
 	if w, ok := errors.AsType[*store.WaitError](err); ok {
 		failure.Blockers = w.Holds

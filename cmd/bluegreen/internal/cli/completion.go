@@ -13,8 +13,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/printer"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/session"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/usage"
-	"github.com/bluegreen-go/bluegreen/control/lines"
-	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/control/versionset"
 )
 
 // completionTimeout is the timeout for reading names from Nacos during completion. A shell that
@@ -46,7 +46,7 @@ func completeArguments(cmd *cobra.Command, g *session.Globals) {
 		case "CHANNEL":
 			names = readCompletionNames(cmd.Context(), *g, func(ctx context.Context, s *store.Store) ([]string, error) { return s.Channels(ctx) })
 		case "LINE":
-			names = readCompletionNames(cmd.Context(), *g, func(ctx context.Context, s *store.Store) ([]string, error) { return lines.New(s).Names(ctx) })
+			names = readCompletionNames(cmd.Context(), *g, func(ctx context.Context, s *store.Store) ([]string, error) { return versionset.New(s).Names(ctx) })
 		case "COLOUR":
 			names = []string{"blue", "green"}
 		case "FILE":

@@ -11,8 +11,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/commands/manual"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/commands/messages"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/commands/observe"
-	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/commands/preview"
-	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/commands/release"
+	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/commands/planning"
+	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/commands/releases"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/commands/rules"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/commands/serve"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/commands/setup"
@@ -27,7 +27,7 @@ var helpSections = []struct {
 	title  string
 	groups []commandGroup
 }{
-	{"Release by plan:", []commandGroup{preview.Commands, release.Commands}},
+	{"Release by plan:", []commandGroup{planning.Commands, releases.Commands}},
 	{"Release manually:", []commandGroup{manual.Commands}},
 	{"Observe:", []commandGroup{observe.Commands, lint.Commands}},
 	{"Traffic rules:", []commandGroup{rules.Commands}},

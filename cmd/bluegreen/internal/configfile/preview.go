@@ -6,20 +6,20 @@ import (
 	"io"
 	"strings"
 
-	"github.com/bluegreen-go/bluegreen/control/plan"
-	"github.com/bluegreen-go/bluegreen/control/run"
-	"github.com/bluegreen-go/bluegreen/control/view"
+	"github.com/bluegreen-go/bluegreen/internal/control/plan"
+	"github.com/bluegreen-go/bluegreen/internal/control/release"
+	"github.com/bluegreen-go/bluegreen/internal/control/status"
 )
 
 // Preview describes what a plan does to one document.
 type Preview struct {
-	run.ConfigPreview
+	release.ConfigPreview
 
 	Keys Keys `json:"keys"`
 }
 
 // NewPreviews returns the previews of all documents of a plan.
-func NewPreviews(ctx context.Context, releases *run.Runner, p *plan.Plan) (all []Preview, err error) {
+func NewPreviews(ctx context.Context, releases *release.Runner, p *plan.Plan) (all []Preview, err error) {
 	documents, err := releases.PreviewConfig(ctx, p)
 	for _, d := range documents {
 		all = append(all, Preview{d, Compare(d.Type, d.OldContent, d.NewContent)})
@@ -36,7 +36,7 @@ func (p *Preview) Write(out io.Writer) {
 	fmt.Fprintf(out, "document %s\n", p.Name)
 	line := func(label string, names ...string) {
 		if text := strings.Join(names, ", "); text != "" {
-			fmt.Fprintf(out, "  %-20s %s\n", label+":", view.OneLine(text))
+			fmt.Fprintf(out, "  %-20s %s\n", label+":", status.OneLine(text))
 		}
 	}
 	line("added keys", p.Keys.Added...)

@@ -12,8 +12,8 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/exit"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/jobstatus"
-	"github.com/bluegreen-go/bluegreen/control/store"
-	"github.com/bluegreen-go/bluegreen/control/view"
+	"github.com/bluegreen-go/bluegreen/internal/control/status"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
 	jobnacos "github.com/bluegreen-go/bluegreen/job/nacos"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 )
@@ -22,7 +22,7 @@ import (
 type Connection struct {
 	Backend store.Backend
 	// Instances returns the instances of a service that callers may see.
-	Instances func(ctx context.Context, service string) ([]view.Instance, error)
+	Instances func(ctx context.Context, service string) ([]status.Instance, error)
 	// InstancesByService returns the same for several services at once, for [store.WithRegistry]; nil if
 	// releases do not check the registry.
 	InstancesByService func(ctx context.Context, services []string) (map[string][]store.Instance, error)

@@ -14,7 +14,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/input/address"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/nacostls"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
-	"github.com/bluegreen-go/bluegreen/registry/guard"
+	"github.com/bluegreen-go/bluegreen/internal/registry/guard"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 )
 

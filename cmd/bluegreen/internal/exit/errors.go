@@ -3,7 +3,7 @@ package exit
 import (
 	"fmt"
 
-	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
 )
 
 type usageError struct{ error }

@@ -4,8 +4,10 @@ package exit
 import (
 	"errors"
 
-	"github.com/bluegreen-go/bluegreen/control/run"
-	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/control/release"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/control/store/transition"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -76,8 +78,8 @@ func Code(err error) int {
 		return Conflict
 	case hasErrorType[*store.WaitError](err), errors.Is(err, store.ErrLaneInUse):
 		return Blocked
-	case hasErrorType[*store.RuleError](err), hasErrorType[refusedError](err), errors.Is(err, run.ErrIllegal), errors.Is(err, run.ErrRuns),
-		errors.Is(err, store.ErrLaneNeeded), errors.Is(err, store.ErrListInUse), errors.Is(err, store.ErrOutdated), errors.Is(err, run.ErrUnchanged):
+	case hasErrorType[*transition.RuleError](err), hasErrorType[refusedError](err), errors.Is(err, record.ErrIllegal), errors.Is(err, record.ErrRuns),
+		errors.Is(err, store.ErrLaneNotRemovable), errors.Is(err, store.ErrListInUse), errors.Is(err, store.ErrOutdated), errors.Is(err, release.ErrUnchanged):
 		return Refused
 	case errors.Is(err, store.ErrNotDrained), errors.Is(err, store.ErrRevoked):
 		return NotDrained

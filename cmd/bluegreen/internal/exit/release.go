@@ -3,7 +3,7 @@ package exit
 import (
 	"fmt"
 
-	"github.com/bluegreen-go/bluegreen/control/run"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 )
 
 // releaseStateError is an error that stands for the state of a release and sets the exit code. The
@@ -14,12 +14,12 @@ func (e releaseStateError) Unwrap() error { return e.error }
 
 // ErrorForRelease returns nil if the release is completed. Otherwise the error stands for its state.
 // problem is the reason why the release cannot continue by itself, or nil.
-func ErrorForRelease(rec *run.Record, problem error) error {
+func ErrorForRelease(rec *record.Record, problem error) error {
 	reason := ErrReleaseRunning
 	switch status := rec.State.Status; {
-	case status == run.Completed:
+	case status == record.Completed:
 		return nil
-	case status == run.GivenUp:
+	case status == record.GivenUp:
 		reason = ErrReleaseGivenUp
 	case problem != nil, WaitsForOperator(status):
 		reason = ErrNeedsOperator
@@ -28,11 +28,11 @@ func ErrorForRelease(rec *run.Record, problem error) error {
 }
 
 // WaitsForOperator reports whether a release with this status continues only after a command.
-func WaitsForOperator(s run.Status) bool {
-	return s == run.Waiting || s == run.Paused || s == run.Failed || s == run.Aborted
+func WaitsForOperator(s record.Status) bool {
+	return s == record.Waiting || s == record.Paused || s == record.Failed || s == record.Aborted
 }
 
 // ErrorForUnstoppedCode returns the error of an abort or a rollback that could not stop all new code.
-func ErrorForUnstoppedCode(rec *run.Record) error {
+func ErrorForUnstoppedCode(rec *record.Record) error {
 	return releaseStateError{fmt.Errorf("channel %s: %w: %s", rec.Channel, ErrNeedsOperator, rec.RemainingWorkText())}
 }

@@ -3,16 +3,16 @@ package exit
 import (
 	"testing"
 
-	"github.com/bluegreen-go/bluegreen/control/run"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 )
 
 // The exit code of status shows whether the release needs an operator.
 func TestStatusCodes(t *testing.T) {
-	for status, want := range map[run.Status]int{
-		run.Completed: OK, run.Running: ReleaseRunning, run.Holding: ReleaseRunning, run.Aborting: ReleaseRunning, run.Waiting: NeedsOperator,
-		run.Paused: NeedsOperator, run.Failed: NeedsOperator, run.Aborted: NeedsOperator, run.GivenUp: ReleaseGivenUp,
+	for status, want := range map[record.Status]int{
+		record.Completed: OK, record.Running: ReleaseRunning, record.Holding: ReleaseRunning, record.Aborting: ReleaseRunning, record.Waiting: NeedsOperator,
+		record.Paused: NeedsOperator, record.Failed: NeedsOperator, record.Aborted: NeedsOperator, record.GivenUp: ReleaseGivenUp,
 	} {
-		err := ErrorForRelease(&run.Record{Channel: "c", State: run.State{Status: status}}, nil)
+		err := ErrorForRelease(&record.Record{Channel: "c", State: record.State{Status: status}}, nil)
 		got := OK
 		if err != nil {
 			got = Code(err)

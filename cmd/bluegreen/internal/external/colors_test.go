@@ -3,7 +3,7 @@ package external
 import (
 	"testing"
 
-	"github.com/bluegreen-go/bluegreen/registry/guard"
+	"github.com/bluegreen-go/bluegreen/internal/registry/guard"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 

@@ -1,8 +1,8 @@
 // Package external has the common parts of the commands that follow the rules on behalf of programs
 // without the SDK: registry guard and job elasticjob.
 //
-// For an external instance, this package finds its records in Nacos. Package registry/guard edits and reports them, and
-// writes the routing rule for the instance's calls. Package control/internal/fleet then counts the instance in place of
+// For an external instance, this package finds its records in Nacos. Package internal/registry/guard edits and reports them, and
+// writes the routing rule for the instance's calls. Package internal/control/fleet then counts the instance in place of
 // the process that guards it.
 package external
 
@@ -16,7 +16,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/connect"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/exit"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/session"
-	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/control/store/transition"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 )
@@ -51,7 +52,7 @@ func CheckServiceNotInRelease(ctx context.Context, client *session.Client, servi
 			return err
 		}
 		if channel := ix.Owners[service]; channel != "" {
-			return &store.RuleError{Channel: channel, Rule: store.Order, Detail: fmt.Sprintf("the channel is active and contains service %s; finish its release first, or add --force", service)}
+			return &transition.RuleError{Channel: channel, Rule: transition.RuleStepOrder, Detail: fmt.Sprintf("the channel is active and contains service %s; finish its release first, or add --force", service)}
 		}
 		return nil
 	})

@@ -3,7 +3,7 @@ package jobstatus
 import (
 	"fmt"
 
-	"github.com/bluegreen-go/bluegreen/control/view"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/job"
 )
 
@@ -19,7 +19,7 @@ func DescribeCut(o *job.Overview) string {
 	case len(cut) == 0:
 		return ""
 	case len(o.Items) == 1:
-		return "the run of " + view.Stamp(cut[0].Fire) + " was cut"
+		return "the run of " + message.Stamp(cut[0].Fire) + " was cut"
 	}
-	return fmt.Sprintf("the run of %s was cut in %d of %d shards", view.Stamp(cut[0].Fire), len(cut), len(o.Items))
+	return fmt.Sprintf("the run of %s was cut in %d of %d shards", message.Stamp(cut[0].Fire), len(cut), len(o.Items))
 }

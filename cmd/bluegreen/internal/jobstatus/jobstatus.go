@@ -10,7 +10,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/control/view"
+	"github.com/bluegreen-go/bluegreen/internal/control/status"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/job"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -23,12 +24,12 @@ type Coordinator interface {
 
 // List returns the jobs of a service; "" means all services. A
 // job that cannot be read is in the result with its error.
-func List(ctx context.Context, c Coordinator, rules *sdk.Rules, service string) ([]view.Job, error) {
+func List(ctx context.Context, c Coordinator, rules *sdk.Rules, service string) ([]status.Job, error) {
 	ids, err := c.Jobs(ctx)
 	if err != nil {
 		return nil, err
 	}
-	all := make([]view.Job, 0, len(ids))
+	all := make([]status.Job, 0, len(ids))
 	for _, id := range ids {
 		owner, name := SplitID(id)
 		if service != "" && id != job.DataID(service, name) {
@@ -36,7 +37,7 @@ func List(ctx context.Context, c Coordinator, rules *sdk.Rules, service string) 
 		}
 		j, err := Read(ctx, c, rules, owner, name)
 		if err != nil {
-			j = &view.Job{Service: owner, Job: name, Error: view.Line(err)}
+			j = &status.Job{Service: owner, Job: name, Error: status.Line(err)}
 		}
 		all = append(all, *j)
 	}
@@ -53,7 +54,7 @@ func SplitID(id string) (service, name string) {
 
 // Read returns the state of a job, even if its processes have not agreed on the job yet. The
 // error wraps [job.ErrNoJob] if no process has it.
-func Read(ctx context.Context, c job.Coordinator, rules *sdk.Rules, service, name string) (*view.Job, error) {
+func Read(ctx context.Context, c job.Coordinator, rules *sdk.Rules, service, name string) (*status.Job, error) {
 	o, err := job.NewAdmin(c, service).Job(ctx, name)
 	if !errors.Is(err, job.ErrNoJob) {
 		if err != nil {
@@ -71,39 +72,39 @@ func Read(ctx context.Context, c job.Coordinator, rules *sdk.Rules, service, nam
 	return computeStatus(&job.Overview{Agreement: &job.Agreement{Service: service, Job: name}, Members: members}, rules), nil
 }
 
-// statusBuilder is a [view.Job] that is being built.
-type statusBuilder view.Job
+// statusBuilder is a [status.Job] that is being built.
+type statusBuilder status.Job
 
 // computeStatus returns the state of a job under the rules. It uses the same functions as the processes.
-func computeStatus(o *job.Overview, rules *sdk.Rules) *view.Job {
+func computeStatus(o *job.Overview, rules *sdk.Rules) *status.Job {
 	a := o.Agreement
 	s := &statusBuilder{
 		Service: a.Service, Job: a.Job, Schedule: a.Definition.Schedule, Revision: a.Revision,
-		Hold: ViewOfNote(a.Hold), Manual: ViewOfNote(a.Manual), Members: []view.JobMember{}, Items: []view.JobItem{},
+		Hold: ViewOfNote(a.Hold), Manual: ViewOfNote(a.Manual), Members: []status.JobMember{}, Items: []status.JobItem{},
 	}
 	s.addColors(o.Members, rules)
 	next := a.NextOwners(rules, o.Members)
 	for _, m := range o.Members {
 		same := m.Definition == a.Definition.String()
 		runs := same && m.Lane == "" && s.colorRuns(rules, m.Color)
-		s.Members = append(s.Members, view.JobMember{
+		s.Members = append(s.Members, status.JobMember{
 			ID: m.ID, Color: m.Color, Lane: m.Lane, Host: m.Host, Version: m.Version, Definition: m.Definition, Same: same, Runs: runs,
 		})
 	}
 	for i, it := range o.Items {
 		s.Items = append(s.Items, s.viewOfShard(it, next[i]))
 	}
-	s.Nobody, s.InLane = append(s.blockers(), ClockProblems((*view.Job)(s))...), viewOfLaneRun(o, rules)
+	s.Nobody, s.InLane = append(s.blockers(), ClockProblems((*status.Job)(s))...), viewOfLaneRun(o, rules)
 	s.Overdue = FindOverdue(o, time.Now())
-	return (*view.Job)(s)
+	return (*status.Job)(s)
 }
 
 // ClockProblems returns the reason if a shard waits for a trigger time in the future.
-func ClockProblems(j *view.Job) []string {
+func ClockProblems(j *status.Job) []string {
 	for _, it := range j.Items {
 		if (job.Claim{Fire: it.Fire}).IsAhead(time.Now()) {
 			return []string{fmt.Sprintf("shard %d last ran for trigger time %s, which is in the future, and will not run before then: check the clocks of %s and of this machine",
-				it.Item, view.Stamp(it.Fire), it.Host)}
+				it.Item, message.Stamp(it.Fire), it.Host)}
 		}
 	}
 	return nil
@@ -111,7 +112,7 @@ func ClockProblems(j *view.Job) []string {
 
 // viewOfLaneRun returns the process that owns the shards of the newest run in a lane. It returns nil if
 // there was no such run or the lane no longer exists.
-func viewOfLaneRun(o *job.Overview, rules *sdk.Rules) *view.JobInLane {
+func viewOfLaneRun(o *job.Overview, rules *sdk.Rules) *status.JobInLane {
 	a := o.Agreement
 	if a.InLane == nil {
 		return nil
@@ -119,7 +120,7 @@ func viewOfLaneRun(o *job.Overview, rules *sdk.Rules) *view.JobInLane {
 	if _, exists := rules.Lane(a.InLane.Lane); !exists {
 		return nil
 	}
-	run := &view.JobInLane{JobNote: *ViewOfNote(a.InLane), Lane: a.InLane.Lane}
+	run := &status.JobInLane{JobNote: *ViewOfNote(a.InLane), Lane: a.InLane.Lane}
 	owner := a.OwnersIn(run.Lane, rules, o.Members)[0]
 	at := slices.IndexFunc(o.Members, func(m job.Member) bool { return m.ID == owner })
 	switch {
@@ -134,11 +135,11 @@ func viewOfLaneRun(o *job.Overview, rules *sdk.Rules) *view.JobInLane {
 }
 
 // ViewOfNote converts a note of a job. It returns nil if there is none.
-func ViewOfNote(n *job.Note) *view.JobNote {
+func ViewOfNote(n *job.Note) *status.JobNote {
 	if n == nil {
 		return nil
 	}
-	return &view.JobNote{At: n.At, By: n.By, Reason: n.Reason}
+	return &status.JobNote{At: n.At, By: n.By, Reason: n.Reason}
 }
 
 // LaneSuffix says where a requested run takes place, after a space. It returns "" for an ordinary run.
@@ -164,7 +165,7 @@ func (s *statusBuilder) addColors(members []job.Member, rules *sdk.Rules) {
 		rule = fmt.Sprintf("channel %s, revision %d", ch.Name, ch.Revision)
 	}
 	for _, c := range []sdk.Color{sdk.Blue, sdk.Green, sdk.Neutral} {
-		of := view.JobColor{Color: c, Stage: rules.StageOf(s.Service, c), Rule: rule}
+		of := status.JobColor{Color: c, Stage: rules.StageOf(s.Service, c), Rule: rule}
 		for _, m := range members {
 			if m.Color == c && m.Lane == "" {
 				of.Processes++
@@ -176,9 +177,9 @@ func (s *statusBuilder) addColors(members []job.Member, rules *sdk.Rules) {
 	}
 }
 
-func (s *statusBuilder) viewOfShard(it job.ItemStatus, next string) view.JobItem {
+func (s *statusBuilder) viewOfShard(it job.ItemStatus, next string) status.JobItem {
 	c := it.Claim.At(time.Now())
-	out := view.JobItem{Item: it.Number, Next: next, Fire: c.Fire, State: view.ItemIdle, By: c.By, Host: c.Host, Token: c.Token, Lane: c.Lane, InLane: c.InLane, Cut: c.Cut}
+	out := status.JobItem{Item: it.Number, Next: next, Fire: c.Fire, State: status.ItemIdle, By: c.By, Host: c.Host, Token: c.Token, Lane: c.Lane, InLane: c.InLane, Cut: c.Cut}
 	if c.Lane != "" {
 		out.Note = "ran" + LaneSuffix(c.Lane)
 	}
@@ -187,14 +188,14 @@ func (s *statusBuilder) viewOfShard(it job.ItemStatus, next string) view.JobItem
 	}
 	switch {
 	case errors.Is(it.Err, job.ErrClaim):
-		out = view.JobItem{Item: it.Number, Next: next, State: view.ItemUnreadable, Note: "EDITED BY HAND; if the claim stays invalid, a later run replaces it: " + view.Line(it.Err)}
+		out = status.JobItem{Item: it.Number, Next: next, State: status.ItemUnreadable, Note: "EDITED BY HAND; if the claim stays invalid, a later run replaces it: " + status.Line(it.Err)}
 	case it.Err != nil:
-		out = view.JobItem{Item: it.Number, Next: next, State: view.ItemUnreadable, Note: view.Line(it.Err)}
+		out = status.JobItem{Item: it.Number, Next: next, State: status.ItemUnreadable, Note: status.Line(it.Err)}
 	case c.Token == 0:
-		out.State = view.ItemNever
+		out.State = status.ItemNever
 	case c.Running:
-		out.State = view.ItemRunning
-		if !slices.ContainsFunc(s.Members, func(m view.JobMember) bool { return m.ID == c.By }) {
+		out.State = status.ItemRunning
+		if !slices.ContainsFunc(s.Members, func(m status.JobMember) bool { return m.ID == c.By }) {
 			out.Note = "the owning process is gone; another process takes the shard when the claim expires"
 		}
 	}
@@ -204,15 +205,15 @@ func (s *statusBuilder) viewOfShard(it job.ItemStatus, next string) view.JobItem
 // blockers returns the reasons why no process can start a shard.
 func (s *statusBuilder) blockers() (why []string) {
 	if s.Hold != nil {
-		why = append(why, fmt.Sprintf("the job is paused since %s %s", view.Stamp(s.Hold.At), s.Hold))
+		why = append(why, fmt.Sprintf("the job is paused since %s %s", message.Stamp(s.Hold.At), s.Hold))
 	}
-	if slices.ContainsFunc(s.Members, func(m view.JobMember) bool { return m.Runs }) {
+	if slices.ContainsFunc(s.Members, func(m status.JobMember) bool { return m.Runs }) {
 		return why
 	}
 	if len(s.Members) == 0 {
 		return append(why, "no running process has the job")
 	}
-	if !slices.ContainsFunc(s.Members, func(m view.JobMember) bool { return m.Lane == "" }) {
+	if !slices.ContainsFunc(s.Members, func(m status.JobMember) bool { return m.Lane == "" }) {
 		lane := s.Members[0].Lane
 		return append(why, fmt.Sprintf("only processes in lanes have the job: run it with bluegreen job run %s %s --lane %s", s.Service, s.Job, lane))
 	}
@@ -220,7 +221,7 @@ func (s *statusBuilder) blockers() (why []string) {
 	for _, c := range s.Colors {
 		switch {
 		case !c.Runs:
-			below = append(below, fmt.Sprintf("%s (%s) is at stage %s", c.Color, view.Count(c.Processes), c.Stage))
+			below = append(below, fmt.Sprintf("%s (%s) is at stage %s", c.Color, status.Count(c.Processes), c.Stage))
 		case c.Processes == 0:
 			below = append(below, c.Color.String()+" has no process with the job")
 		default:

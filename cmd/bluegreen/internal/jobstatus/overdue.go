@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/control/view"
-	"github.com/bluegreen-go/bluegreen/internal/inventory"
+	"github.com/bluegreen-go/bluegreen/internal/control/status"
+	"github.com/bluegreen-go/bluegreen/internal/report/inventory"
 	"github.com/bluegreen-go/bluegreen/job"
 )
 
@@ -14,7 +14,7 @@ const RenewInterval = 10 * time.Second
 
 // FindOverdue returns the overdue runs of a job that is not paused, or nil. It compares the claims with the schedule,
 // and so needs no report: a process that Nacos has locked out cannot send one.
-func FindOverdue(o *job.Overview, now time.Time) (found *view.JobOverdue) {
+func FindOverdue(o *job.Overview, now time.Time) (found *status.JobOverdue) {
 	a := o.Agreement
 	if isOnlyInLanes := len(a.Owners) == 0; isOnlyInLanes || a.Hold != nil {
 		return nil
@@ -30,7 +30,7 @@ func FindOverdue(o *job.Overview, now time.Time) (found *view.JobOverdue) {
 			continue
 		}
 		if found == nil {
-			found = &view.JobOverdue{DueAt: due, IsRunning: true}
+			found = &status.JobOverdue{DueAt: due, IsRunning: true}
 		} else if due.Before(found.DueAt) {
 			found.DueAt = due
 		}

@@ -16,9 +16,10 @@ import (
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/exit"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/printer"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/session"
-	"github.com/bluegreen-go/bluegreen/control/store"
-	"github.com/bluegreen-go/bluegreen/control/view"
-	"github.com/bluegreen-go/bluegreen/mq/handover"
+	"github.com/bluegreen-go/bluegreen/internal/control/fleet"
+	"github.com/bluegreen-go/bluegreen/internal/control/status"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/rocketmq/handover"
 )
 
 // Flags contains the flags of commands that change consumer groups.
@@ -111,7 +112,7 @@ func newEventLogger(client *session.Client) func(handover.Event) {
 		case handover.Waiting:
 			lines := []string{"waiting for " + e.What}
 			if e.Err != nil {
-				lines = append(lines, "  "+view.Line(e.Err))
+				lines = append(lines, "  "+status.Line(e.Err))
 			}
 			for _, h := range e.Holds[:min(len(e.Holds), printer.MaxListedItems)] {
 				lines = append(lines, "  "+h.String())
@@ -133,7 +134,7 @@ func WithExitCode(err error) error {
 	if held, ok := errors.AsType[*handover.HeldError](err); ok {
 		w := &store.WaitError{What: held.What, After: held.After, Cause: held.Cause}
 		for _, h := range held.Holds {
-			w.Holds = append(w.Holds, store.Blocker{Kind: store.Behind, Service: h.Service, Host: h.Host, Boot: h.Process, Detail: strings.TrimPrefix(h.String(), h.Service+": ")})
+			w.Holds = append(w.Holds, fleet.Blocker{Kind: fleet.KindBehind, Service: h.Service, Host: h.Host, Boot: h.Process, Detail: strings.TrimPrefix(h.String(), h.Service+": ")})
 		}
 		return exit.NewBlockedError(held.Error(), w)
 	}

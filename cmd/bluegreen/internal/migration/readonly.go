@@ -3,8 +3,8 @@ package migration
 import (
 	"context"
 
+	"github.com/bluegreen-go/bluegreen/internal/rocketmq/handover"
 	"github.com/bluegreen-go/bluegreen/mq"
-	"github.com/bluegreen-go/bluegreen/mq/handover"
 )
 
 // readOnlyBroker is a broker for dry runs: it omits all changes.

@@ -8,8 +8,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/control/store"
-	"github.com/bluegreen-go/bluegreen/control/view"
+	"github.com/bluegreen-go/bluegreen/internal/control/status"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
 )
 
 // progressSchedule lists the times at which a silent command reports its activity. The last value is
@@ -226,11 +226,11 @@ func (a *Activity) printProgress() {
 		details = describe(isTerminal)
 	}
 	if isTerminal {
-		status := strings.TrimSuffix(cmp.Or(details, fmt.Sprintf("… %s (%s)", description, times)), "\n")
+		st := strings.TrimSuffix(cmp.Or(details, fmt.Sprintf("… %s (%s)", description, times)), "\n")
 		if len(wait.Holds) > 0 {
-			status += "\nwaits for: " + view.OneLine(wait.Holds[0].String())
+			st += "\nwaits for: " + status.OneLine(wait.Holds[0].String())
 		}
-		a.showStatus(LocalTimes(status))
+		a.showStatus(LocalTimes(st))
 		return
 	}
 	heading := fmt.Sprintf("%s (%s)", description, times)

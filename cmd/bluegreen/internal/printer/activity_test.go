@@ -6,7 +6,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/control/fleet"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
 )
 
 // A command that takes longer than a second prints its activity, at increasing intervals.
@@ -16,7 +17,7 @@ func TestActivityIsReportedAtGrowingIntervals(t *testing.T) {
 		p := New(&out, &out, nil).StartActivity("asking Nacos", false)
 		<-time.After(6 * time.Second)
 		for range 10 { // new blockers do not restart the wait
-			p.SetFromEvent(store.Waiting{Channel: "c", What: "converged", Revision: 7, Holds: []store.Blocker{{Kind: store.Differs, Service: "order"}}})
+			p.SetFromEvent(store.Waiting{Channel: "c", What: "converged", Revision: 7, Holds: []fleet.Blocker{{Kind: fleet.KindDiffers, Service: "order"}}})
 			<-time.After(10 * time.Second)
 		}
 		p.SetFromEvent(store.Settling{Channel: "c", What: "quiet", For: 10 * time.Second})

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/control/store"
-	"github.com/bluegreen-go/bluegreen/control/timeline"
+	"github.com/bluegreen-go/bluegreen/internal/control/fleet"
+	"github.com/bluegreen-go/bluegreen/internal/control/status/timeline"
 )
 
 // WriteBlocked writes what the runner waits for. A wait that has lasted for some time also gets its remedies.
@@ -20,13 +20,13 @@ func WriteBlocked(out io.Writer, channel string, b timeline.Blocked) {
 		return
 	}
 	for i, p := range b.Processes {
-		if !slices.ContainsFunc(b.Processes[:i], func(earlier store.Blocker) bool { return earlier.Kind == p.Kind }) {
+		if !slices.ContainsFunc(b.Processes[:i], func(earlier fleet.Blocker) bool { return earlier.Kind == p.Kind }) {
 			WriteFact(out, "remedy", remedyFor(channel, p))
 		}
 	}
 }
 
-func remedyFor(channel string, b store.Blocker) string {
+func remedyFor(channel string, b fleet.Blocker) string {
 	remedy := cmp.Or(remedies[b.Kind], `"bluegreen get CHANNEL" shows the details`)
 	return strings.NewReplacer("CHANNEL", channel, "BOOT", b.Boot).Replace(remedy)
 }

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"io"
 
-	"github.com/bluegreen-go/bluegreen/control/store"
-	"github.com/bluegreen-go/bluegreen/control/view"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 )
 
 // PrintCertificate prints a certificate with the report of each process.
@@ -21,7 +21,7 @@ func certificateSummary(c *store.Certificate) string {
 	state := "drained: safe to restart"
 	switch {
 	case c.Revoked != nil:
-		state = "REVOKED at " + view.Stamp(c.Revoked.At)
+		state = "REVOKED at " + message.Stamp(c.Revoked.At)
 	case !c.Drained:
 		state = "FORCED, not drained"
 	case c.RemainingWork() != "":
@@ -31,7 +31,7 @@ func certificateSummary(c *store.Certificate) string {
 	case len(c.Abandoned) > 0:
 		state = "drained with abandoned work: safe to restart"
 	}
-	return fmt.Sprintf("%s/%s  %s  (revision %d, %s, by %s, quiet for %s)", c.Channel, c.Color, state, c.Revision, view.Stamp(c.At), c.By, c.Quiet)
+	return fmt.Sprintf("%s/%s  %s  (revision %d, %s, by %s, quiet for %s)", c.Channel, c.Color, state, c.Revision, message.Stamp(c.At), c.By, c.Quiet)
 }
 
 // WriteCertificate prints a certificate. If roster is false, it prints only the problems and not

@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/bluegreen-go/bluegreen/control/store"
-	"github.com/bluegreen-go/bluegreen/control/view"
+	"github.com/bluegreen-go/bluegreen/internal/control/response/ramp"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/rules/condition"
 	"github.com/bluegreen-go/bluegreen/sdk"
-	"github.com/bluegreen-go/bluegreen/sdk/condition"
 )
 
 // ChannelSummary summarizes the state of a channel in one line.
@@ -17,7 +17,7 @@ func ChannelSummary(ch *sdk.Channel) string {
 		return fmt.Sprintf("%s  revision %d  idle  %s", ch.Name, ch.Revision, strings.Join(ch.Services, ", "))
 	}
 	return fmt.Sprintf("%s  revision %d  active  blue %s %s, green %s %s", ch.Name, ch.Revision,
-		view.Percent(ch.Share, sdk.Blue), ch.Stage.Blue, view.Percent(ch.Share, sdk.Green), ch.Stage.Green)
+		ramp.Percent(ch.Share, sdk.Blue), ch.Stage.Blue, ramp.Percent(ch.Share, sdk.Green), ch.Stage.Green)
 }
 
 // ChannelRow returns the cells of a channel in the table of [Printer.PrintChannels].
@@ -25,7 +25,7 @@ func ChannelRow(ch *sdk.Channel) []string {
 	colors := sdk.Both("-")
 	if ch.IsActive() {
 		for _, c := range sdk.Colors {
-			colors = colors.With(c, view.Percent(ch.Share, c)+" "+ch.Stage.Of(c).String())
+			colors = colors.With(c, ramp.Percent(ch.Share, c)+" "+ch.Stage.Of(c).String())
 		}
 	}
 	return []string{
@@ -84,12 +84,12 @@ func WriteRule(b *strings.Builder, rule, of, to, answer, skipped string, conditi
 // JitterAdvice suggests a longer random delay if the operator's setting can cause too many
 // simultaneous writes. It returns nothing if releases choose the delay themselves.
 func JitterAdvice(s sdk.Settings, reports []sdk.Report) []store.Finding {
-	advised := store.AdviseJitter(len(reports))
+	advised := store.RecommendedJitter(len(reports))
 	if s.JitterMax == nil || advised <= s.Jitter() {
 		return nil
 	}
 	return []store.Finding{{
-		Code: "short-jitter", Severity: store.Notice, Where: "settings",
+		Code: "short-jitter", Severity: store.SeverityNotice, Where: "settings",
 		Text: fmt.Sprintf("each change of the rules makes %d processes write to Nacos within %s, which may overload the registry", len(reports), s.Jitter()),
 		Mend: "bluegreen settings --jitter-max " + advised.String(),
 	}}

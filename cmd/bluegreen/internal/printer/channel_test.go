@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/control/store"
-	"github.com/bluegreen-go/bluegreen/control/view"
+	"github.com/bluegreen-go/bluegreen/internal/control/status"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -23,17 +23,17 @@ func TestAdviseJitter(t *testing.T) {
 	if len(got) != 1 {
 		t.Fatalf("1000 processes: %v, want one notice", got)
 	}
-	want := "settings --jitter-max " + store.AdviseJitter(1000).String()
+	want := "settings --jitter-max " + store.RecommendedJitter(1000).String()
 	if !strings.Contains(got[0].String(), "1000 processes") || !strings.Contains(got[0].Mend, want) {
 		t.Errorf("got %q, want the number and %q", got[0], want)
 	}
-	if got := JitterAdvice(fixed(store.AdviseJitter(1000)), many); len(got) != 0 {
+	if got := JitterAdvice(fixed(store.RecommendedJitter(1000)), many); len(got) != 0 {
 		t.Errorf("with what was advised: %v, want nothing", got)
 	}
-	if few, all := view.ReleaseJitter(sdk.Settings{}, many[:18]), view.ReleaseJitter(sdk.Settings{}, many); few != 0 || all != store.AdviseJitter(1000) {
+	if few, all := status.ReleaseJitter(sdk.Settings{}, many[:18]), status.ReleaseJitter(sdk.Settings{}, many); few != 0 || all != store.RecommendedJitter(1000) {
 		t.Errorf("a release of 18 processes has %s, of 1000 %s", few, all)
 	}
-	if got := view.ReleaseJitter(fixed(time.Second), many); got != time.Second {
+	if got := status.ReleaseJitter(fixed(time.Second), many); got != time.Second {
 		t.Errorf("a release has %s, an operator has set 1s", got)
 	}
 }

@@ -5,8 +5,9 @@ import (
 	"io"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/control/timeline"
-	"github.com/bluegreen-go/bluegreen/control/view"
+	"github.com/bluegreen-go/bluegreen/internal/control/status"
+	"github.com/bluegreen-go/bluegreen/internal/control/status/timeline"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 )
 
 // Log writes events with their local time of day. A line with the date and the zone precedes the first event, and
@@ -25,7 +26,7 @@ func (l *Log) WriteLine(at time.Time, actor, text string) {
 	at = at.In(time.Local)
 	if dateAndZone := at.Format("2006-01-02 -07:00"); dateAndZone != l.dateAndZone {
 		l.dateAndZone = dateAndZone
-		fmt.Fprintf(l.Out, "events from %s:\n", LocalTimes(view.Stamp(at)))
+		fmt.Fprintf(l.Out, "events from %s:\n", LocalTimes(message.Stamp(at)))
 	}
-	fmt.Fprintf(l.Out, "%s  %-6s  %s\n", at.Format(time.TimeOnly), view.OneLine(actor), LocalTimes(view.OneLine(text)))
+	fmt.Fprintf(l.Out, "%s  %-6s  %s\n", at.Format(time.TimeOnly), status.OneLine(actor), LocalTimes(status.OneLine(text)))
 }

@@ -7,15 +7,16 @@ import (
 	"strings"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/control/gate"
-	"github.com/bluegreen-go/bluegreen/control/plan"
-	"github.com/bluegreen-go/bluegreen/control/run"
-	"github.com/bluegreen-go/bluegreen/control/timeline"
-	"github.com/bluegreen-go/bluegreen/control/view"
+	"github.com/bluegreen-go/bluegreen/internal/control/plan"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
+	"github.com/bluegreen-go/bluegreen/internal/control/status"
+	"github.com/bluegreen-go/bluegreen/internal/control/status/timeline"
+	"github.com/bluegreen-go/bluegreen/internal/control/verdict"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 )
 
 // FormatCommandList lists the commands that an operator can give to a release.
-func FormatCommandList(legal []run.Input) string {
+func FormatCommandList(legal []record.Input) string {
 	var words []string
 	for _, in := range legal {
 		words = append(words, string(in))
@@ -26,21 +27,21 @@ func FormatCommandList(legal []run.Input) string {
 // WriteFact writes one line with a label, unless the text is empty.
 func WriteFact(out io.Writer, label, text string) {
 	if text != "" {
-		fmt.Fprintf(out, "%s: %s\n", label, LocalTimes(view.OneLine(text)))
+		fmt.Fprintf(out, "%s: %s\n", label, LocalTimes(status.OneLine(text)))
 	}
 }
 
 // WriteSummary writes the state of a release, then its trouble, then what it does, and last what an operator can do.
 // Unless isVerbose is set, many services without trouble share one line.
-func WriteSummary(out io.Writer, b *view.Board, isVerbose bool) {
+func WriteSummary(out io.Writer, b *status.Board, isVerbose bool) {
 	rec := b.Release
 	t := b.Timeline
-	when := LocalTimes(view.Stamp(rec.Since))
-	if rec.State.Status == run.Completed {
+	when := LocalTimes(message.Stamp(rec.Since))
+	if rec.State.Status == record.Completed {
 		when += formatSeconds(", after ", rec.Since.Sub(rec.Summary().Began))
 	}
 	verb := "is"
-	if rec.State.Status == run.Failed {
+	if rec.State.Status == record.Failed {
 		verb = "has"
 	}
 	fmt.Fprintf(out, "%s: release %s %s %s (%s)\n", rec.Channel, rec.Release(), verb, t.State, when)
@@ -76,7 +77,7 @@ func WriteSummary(out io.Writer, b *view.Board, isVerbose bool) {
 }
 
 // writeTrouble writes why a release has stopped, what the gate suspects, and all problems and warnings.
-func writeTrouble(out io.Writer, b *view.Board) {
+func writeTrouble(out io.Writer, b *status.Board) {
 	rec := b.Release
 	t := b.Timeline
 	if t.Reason != "" {
@@ -107,14 +108,14 @@ func WriteSuspicion(out io.Writer, t *timeline.Timeline) {
 }
 
 // WriteFixHint writes how to release a fix after an abort. The controller needs no command for that.
-func WriteFixHint(out io.Writer, rec *run.Record) {
-	if rec.State.Status == run.Aborted && rec.ParsedPlan().Deploy.Controller == nil {
+func WriteFixHint(out io.Writer, rec *record.Record) {
+	if rec.State.Status == record.Aborted && rec.ParsedPlan().Deploy.Controller == nil {
 		WriteFact(out, "to release a fix", "bluegreen apply --replace FILE")
 	}
 }
 
 // WriteCause writes the worst operation of a release that has stopped, and some of its requests.
-func WriteCause(out io.Writer, rec *run.Record) {
+func WriteCause(out io.Writer, rec *record.Record) {
 	if c := rec.Facts.Cause; c != nil {
 		WriteFact(out, "cause", c.Text().String())
 		for _, e := range c.Examples {
@@ -124,7 +125,7 @@ func WriteCause(out io.Writer, rec *run.Record) {
 }
 
 // WriteFurtherFindings writes the findings that the line of the verdict has no figures for.
-func WriteFurtherFindings(out io.Writer, h *gate.Health) {
+func WriteFurtherFindings(out io.Writer, h *verdict.Health) {
 	for _, f := range h.Details() {
 		WriteFact(out, "also "+string(f.State), f.String())
 	}

@@ -1,16 +1,16 @@
 package printer
 
 import (
-	"github.com/bluegreen-go/bluegreen/control/run"
-	"github.com/bluegreen-go/bluegreen/control/view"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
+	"github.com/bluegreen-go/bluegreen/internal/control/status"
 )
 
 // withoutSecrets returns a result without the secrets of its stored plan.
 func withoutSecrets(result any) any {
 	switch r := result.(type) {
-	case *run.Record:
+	case *record.Record:
 		return r.ForDisplay()
-	case *view.Board:
+	case *status.Board:
 		shown := *r
 		shown.Release = r.Release.ForDisplay()
 		return &shown

@@ -6,14 +6,14 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/bluegreen-go/bluegreen/control/gate"
-	"github.com/bluegreen-go/bluegreen/control/timeline"
-	"github.com/bluegreen-go/bluegreen/control/view"
+	"github.com/bluegreen-go/bluegreen/internal/control/status"
+	"github.com/bluegreen-go/bluegreen/internal/control/status/timeline"
+	"github.com/bluegreen-go/bluegreen/internal/control/verdict"
 )
 
 // WriteServices writes what a release does to each service. The unchanged services share one list.
 func WriteServices(out io.Writer, services timeline.Services) {
-	head, rows := view.ServiceTable(services)
+	head, rows := status.ServiceTable(services)
 	if len(rows) == 0 {
 		return
 	}
@@ -36,7 +36,7 @@ func writeList(out io.Writer, label, list string) {
 	if list == "" {
 		return
 	}
-	lines := wrapWords(view.OneLine(label+": "+list), maxLineWidth-len(indent))
+	lines := wrapWords(status.OneLine(label+": "+list), maxLineWidth-len(indent))
 	fmt.Fprintln(out, strings.Join(lines, "\n"+indent))
 }
 
@@ -47,7 +47,7 @@ const maxPlainRows = 5
 func writeServicesBriefly(out io.Writer, services timeline.Services) {
 	var plain []string
 	rest := slices.DeleteFunc(slices.Clone(services.Rows), func(s timeline.Service) bool {
-		isPlain := !s.IsInTrouble && s.Note == "" && s.Verdict != gate.Untried && s.Untried.Count()+s.Failing.Count() == 0
+		isPlain := !s.IsInTrouble && s.Note == "" && s.Verdict != verdict.Untried && s.Untried.Count()+s.Failing.Count() == 0
 		if isPlain {
 			if services.IsGoingBack {
 				s.To = s.From

@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/control/view"
 	"github.com/bluegreen-go/bluegreen/internal/input/value"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 )
 
 func TestTextHasLocalTimesThatFlagsAccept(t *testing.T) {
@@ -17,12 +17,12 @@ func TestTextHasLocalTimesThatFlagsAccept(t *testing.T) {
 	var out strings.Builder
 	p := New(&out, &out, nil)
 	log := Log{Out: &out}
-	log.WriteLine(at, "gate", "example: "+view.Stamp(at))
+	log.WriteLine(at, "gate", "example: "+message.Stamp(at))
 	log.WriteLine(at, "gate", "the same day")
 	log.WriteLine(at.Add(time.Second), "gate", "the next day")
-	WriteTable(&out, [][]string{{"AT", "BY"}, {view.Stamp(at), "ann"}})
-	p.Logf("last seen %s\n", view.Stamp(at))
-	p.PrintDocument(view.Stamp(at))
+	WriteTable(&out, [][]string{{"AT", "BY"}, {message.Stamp(at), "ann"}})
+	p.Logf("last seen %s\n", message.Stamp(at))
+	p.PrintDocument(message.Stamp(at))
 	const want = `events from 2026-11-21 23:59:59 +08:00:
 23:59:59  gate    example: 2026-11-21 23:59:59 +08:00
 23:59:59  gate    the same day
@@ -35,7 +35,7 @@ last seen 2026-11-21 23:59:59 +08:00
 	if out.String() != want {
 		t.Errorf("got\n%s\nwant\n%s", out.String(), want)
 	}
-	if got, err := value.Time(LocalTimes(view.Stamp(at))); err != nil || !got.Equal(at) {
+	if got, err := value.Time(LocalTimes(message.Stamp(at))); err != nil || !got.Equal(at) {
 		t.Errorf("a flag reads %v, %v; want %v", got, err, at)
 	}
 }

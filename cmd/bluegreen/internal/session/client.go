@@ -7,9 +7,9 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/connect"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/printer"
-	"github.com/bluegreen-go/bluegreen/control/plan"
-	"github.com/bluegreen-go/bluegreen/control/store"
-	"github.com/bluegreen-go/bluegreen/control/view"
+	"github.com/bluegreen-go/bluegreen/internal/control/plan"
+	"github.com/bluegreen-go/bluegreen/internal/control/status"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
 )
 
 // Client connects one command to the store.
@@ -67,7 +67,7 @@ func (c *Client) WithStore(ctx context.Context, f func(s *store.Store, conn *con
 			return err
 		}
 		defer c.Activity.SetDescription("closing the connection to Nacos")
-		err := view.ExplainMissing(ctx, s, c.channel, f(s, conn))
+		err := status.ExplainMissing(ctx, s, c.channel, f(s, conn))
 		if errors.Is(err, store.ErrNotFound) {
 			c.WarnIfNoProcess(ctx, s)
 		}

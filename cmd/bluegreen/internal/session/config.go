@@ -4,14 +4,14 @@ import (
 	"context"
 	"errors"
 
-	"github.com/bluegreen-go/bluegreen/control/run"
-	"github.com/bluegreen-go/bluegreen/internal/appconfig"
+	"github.com/bluegreen-go/bluegreen/internal/control/release"
+	"github.com/bluegreen-go/bluegreen/internal/report/appconfig"
 )
 
 // ConfigFilesOption gives a runner the configuration files of a plan, and the namespace of the registry.
-func (c *Client) ConfigFilesOption(contents map[string]string) run.Option {
+func (c *Client) ConfigFilesOption(contents map[string]string) release.Option {
 	target, _ := c.Nacos.Target() // WithStore returns this error
-	return run.WithConfigFiles(target.RegistryConfig().Namespace, contents)
+	return release.WithConfigFiles(target.RegistryConfig().Namespace, contents)
 }
 
 // ConfigGroup implements [appconfig.Backend].

@@ -11,8 +11,9 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/connect"
-	"github.com/bluegreen-go/bluegreen/control/store"
-	"github.com/bluegreen-go/bluegreen/control/view"
+	"github.com/bluegreen-go/bluegreen/internal/control/status"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -26,10 +27,10 @@ type DocumentChange struct {
 // String returns the change of the document as text. It returns "" for the history, which only
 // repeats the documents.
 func (w DocumentChange) String() string {
-	if strings.HasPrefix(w.DataID, store.HistoryPrefix) {
+	if strings.HasPrefix(w.DataID, catalog.History) {
 		return ""
 	}
-	return "would write " + w.DataID + "\n" + view.Compare(w.OldContent, w.NewContent) + "\n"
+	return "would write " + w.DataID + "\n" + status.Compare(w.OldContent, w.NewContent) + "\n"
 }
 
 // dryRunBackend is a backend for dry runs. It keeps writes in memory, and reports that the processes
@@ -90,7 +91,7 @@ func (r *dryRunBackend) Agents(ctx context.Context) ([]sdk.Report, error) {
 	if err != nil {
 		return reports, err
 	}
-	text, err := r.Load(ctx, sdk.IndexDataID)
+	text, err := r.Load(ctx, catalog.Index)
 	if err != nil || text == "" {
 		return reports, err
 	}

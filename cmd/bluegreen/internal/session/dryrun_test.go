@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
 	"github.com/bluegreen-go/bluegreen/internal/test/wrappertest"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 )

@@ -13,9 +13,9 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/exit"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/printer"
-	"github.com/bluegreen-go/bluegreen/control/store"
-	"github.com/bluegreen-go/bluegreen/internal/pause"
-	"github.com/bluegreen-go/bluegreen/internal/shell"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/system/shell"
+	"github.com/bluegreen-go/bluegreen/internal/wait/pause"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -56,7 +56,7 @@ func (h *publishHook) checkProxy(ctx context.Context, s *store.Store) error {
 	}
 	for channel, last := range h.publishedChannels.Range {
 		switch err := awaitProxy(ctx, s, channel.(string), last.(ownPublish)); {
-		case errors.Is(err, store.ErrHookBehind):
+		case errors.Is(err, store.ErrProxyOutdated):
 			return fmt.Errorf("%w: channel %s: %w", exit.ErrProxyOutdated, channel, err)
 		case err == nil, errors.Is(err, store.ErrNotFound): // the command may have deleted the channel
 		case ctx.Err() != nil: // an interrupt is the normal end of a command such as panel
@@ -79,14 +79,14 @@ const proxyTimeout = 10 * time.Second
 // publish may not have waited for that hook: a second runner of the release has made it, or has interrupted the wait.
 func awaitProxy(ctx context.Context, s *store.Store, channel string, last ownPublish) error {
 	err := s.CheckHooks(ctx, channel)
-	if !errors.Is(err, store.ErrHookBehind) {
+	if !errors.Is(err, store.ErrProxyOutdated) {
 		return err
 	}
 	deadline := last.at.Add(proxyTimeout)
 	if doc, err := s.Document(ctx, channel); err == nil && doc.Revision > last.revision {
 		deadline = time.Now().Add(proxyTimeout)
 	}
-	for errors.Is(err, store.ErrHookBehind) && time.Now().Before(deadline) && pause.For(ctx, hookPollInterval/2) {
+	for errors.Is(err, store.ErrProxyOutdated) && time.Now().Before(deadline) && pause.For(ctx, hookPollInterval/2) {
 		err = s.CheckHooks(ctx, channel)
 	}
 	return err

@@ -6,8 +6,9 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/connect"
-	"github.com/bluegreen-go/bluegreen/control/store"
-	"github.com/bluegreen-go/bluegreen/internal/secret"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/message/secret"
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -38,7 +39,7 @@ const probeTimeout = time.Second
 func describeSlowCommand(ctx context.Context, backend store.Backend, address string) string {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
-	if _, err := backend.Load(ctx, sdk.IndexDataID); err != nil {
+	if _, err := backend.Load(ctx, catalog.Index); err != nil {
 		return waitingForNacos + address
 	}
 	return "reading the rules and the reports of processes"

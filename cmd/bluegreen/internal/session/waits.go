@@ -14,9 +14,9 @@ import (
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/exit"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/input"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/usage"
-	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
 	"github.com/bluegreen-go/bluegreen/internal/input/value"
-	"github.com/bluegreen-go/bluegreen/internal/shell"
+	"github.com/bluegreen-go/bluegreen/internal/system/shell"
 )
 
 // WaitFlags contains the flags of the commands that wait for processes. The zero value leaves the
@@ -43,7 +43,7 @@ func (w *WaitFlags) defineFlags(f *pflag.FlagSet, selected Flags) {
 	f.StringSliceVar(&w.deadBootIDs, "dead", nil, "boot ids of processes that are known to be dead")
 	f.DurationVar(&w.clientTimeout, "client-timeout", 3*time.Second, "longest request timeout of any caller; if not set, longer timeouts that callers report are used, up to 20s")
 	f.DurationVar(&w.SettleTime, "settle", 0, "time for in-flight requests to arrive after a change of the rules (default: client timeout + 1s)")
-	f.DurationVar(&w.quietPeriod, "quiet", store.DefaultQuiet, "how long a colour must start no work before it is certified as drained; the default applies only if some callers may not send reports")
+	f.DurationVar(&w.quietPeriod, "quiet", store.DefaultQuietTime, "how long a colour must start no work before it is certified as drained; the default applies only if some callers may not send reports")
 	f.DurationVar(&w.consumerGracePeriod, "linger", 0, "how long a colour continues to consume messages after its share is 0")
 	f.DurationVar(&w.abortLimit, "abort-limit", 30*time.Second, "how long aborted code may finish its work")
 	f.DurationVar(&w.PollInterval, "poll", 500*time.Millisecond, "interval between two checks of the processes")

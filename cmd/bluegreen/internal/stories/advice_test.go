@@ -4,7 +4,7 @@ import (
 	"regexp"
 	"testing"
 
-	"github.com/bluegreen-go/bluegreen/control/run"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 )
 
 // manualAcceptance is the plan that docs/release-night.md teaches, with a short ramp.
@@ -14,14 +14,14 @@ const manualAcceptance = "ramp: {steps: [50], hold: 30s}\nverify: {manual: true}
 func TestAdviceCompletesGoodCodeAndTakesBadCodeBack(t *testing.T) {
 	for name, tt := range map[string]struct {
 		story string
-		end   run.Status
+		end   record.Status
 		says  string
 	}{
-		"a bystander fails":       {"train=5 stale:pay@share-blue", run.Completed, `(?s)users: worse .* nothing to do with it: pay.*next: bluegreen promote`},
-		"a database fails":        {"database:50/100s@waiting", run.Completed, `next: bluegreen get shop \(do not promote yet`},
-		"the code fails late":     {"bad:stock-fails@waiting", run.GivenUp, `next: bluegreen rollback`},
-		"the code is slow late":   {"bad:stock-slow@waiting", run.GivenUp, `next: bluegreen rollback`},
-		"the code stalls in work": {"work=messages bad:stock-stalls@waiting", run.GivenUp, `next: bluegreen rollback`},
+		"a bystander fails":       {"train=5 stale:pay@share-blue", record.Completed, `(?s)users: worse .* nothing to do with it: pay.*next: bluegreen promote`},
+		"a database fails":        {"database:50/100s@waiting", record.Completed, `next: bluegreen get shop \(do not promote yet`},
+		"the code fails late":     {"bad:stock-fails@waiting", record.GivenUp, `next: bluegreen rollback`},
+		"the code is slow late":   {"bad:stock-slow@waiting", record.GivenUp, `next: bluegreen rollback`},
+		"the code stalls in work": {"work=messages bad:stock-stalls@waiting", record.GivenUp, `next: bluegreen rollback`},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := parse(t, "processes=1 rate=6 "+tt.story)

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/control/run"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/test/world"
 )
 
@@ -72,7 +72,7 @@ const unwatchedTime = 25 * time.Second
 func checkLateFault(unwatched time.Duration) func(*testing.T, *figures, map[string]*figures) {
 	return func(t *testing.T, all *figures, _ map[string]*figures) {
 		excused := len(slices.DeleteFunc(slices.Clone(all.unnoticed), func(d time.Duration) bool { return d >= unwatched }))
-		if all.ends[run.Aborted]+excused < all.runs() || all.longest() > world.RecoveryLimit {
+		if all.ends[record.Aborted]+excused < all.runs() || all.longest() > world.RecoveryLimit {
 			t.Errorf("got the ends %v after up to %v, and faults that went unnoticed for %v; want aborts within %v, except in the last %v",
 				all.ends, all.longest(), all.unnoticed, world.RecoveryLimit, unwatched)
 		}
@@ -171,7 +171,7 @@ func drawHotfix(t *testing.T, _ uint64) trial {
 
 func timeUntilFixAwaitsAcceptance(r world.Result) time.Duration {
 	end, hasCome := r.Moments["accept-fix"]
-	if !hasCome || r.Record.State.Status != run.Completed {
+	if !hasCome || r.Record.State.Status != record.Completed {
 		return time.Hour // the end of each story
 	}
 	return end - r.Moments["replace"]

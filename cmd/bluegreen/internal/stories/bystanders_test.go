@@ -4,7 +4,7 @@ import (
 	"regexp"
 	"testing"
 
-	"github.com/bluegreen-go/bluegreen/control/run"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 )
 
 // In a train of five, pay is a bystander, and order calls the unchanged tail01. In a train of nine, pay calls a
@@ -12,17 +12,17 @@ import (
 func TestGateKnowsBystanders(t *testing.T) {
 	for name, tt := range map[string]struct {
 		story       string
-		end         run.Status
+		end         record.Status
 		deployments int
 		says        string
 	}{
-		"restart and crashes":           {"stop:pay-green/11s@start+6s kill:pay-blue/1s@share-blue+2s kill:pay-blue/1s@share-blue+17s", run.Completed, 2, `trouble: pay: number of crashes: 2 on blue`},
-		"an outage brings no witness":   {"train=9 stale:tail03@deploy-green", run.Completed, 2, `trouble: tail03: .* failed`},
-		"an outage hides no bad code":   {"stale:pay@share-blue bad:stock-fails@drain-green", run.Aborted, 1, `worse: stock`},
-		"shared data in the ramp":       {"train=9 spoil:tail03@start", run.Waiting, 1, `(?s)tail03 has trouble only on blue: green gets 100.*blue 0 .*needs a decision: tail03`},
-		"shared data at full load":      {"spoil:pay@drain-green", run.Waiting, 1, `(?s)pay has trouble only on blue: green gets 100.*blue 0 .*needs a decision: pay`},
-		"old processes fail at the end": {"stale:pay-blue@last-watch", run.Waiting, 2, `check the processes of blue \(pay`},
-		"a neighbour convicts the code": {"spoil:tail01@start", run.Aborted, 1, `worse: tail01`},
+		"restart and crashes":           {"stop:pay-green/11s@start+6s kill:pay-blue/1s@share-blue+2s kill:pay-blue/1s@share-blue+17s", record.Completed, 2, `trouble: pay: number of crashes: 2 on blue`},
+		"an outage brings no witness":   {"train=9 stale:tail03@deploy-green", record.Completed, 2, `trouble: tail03: .* failed`},
+		"an outage hides no bad code":   {"stale:pay@share-blue bad:stock-fails@drain-green", record.Aborted, 1, `worse: stock`},
+		"shared data in the ramp":       {"train=9 spoil:tail03@start", record.Waiting, 1, `(?s)tail03 has trouble only on blue: green gets 100.*blue 0 .*needs a decision: tail03`},
+		"shared data at full load":      {"spoil:pay@drain-green", record.Waiting, 1, `(?s)pay has trouble only on blue: green gets 100.*blue 0 .*needs a decision: pay`},
+		"old processes fail at the end": {"stale:pay-blue@last-watch", record.Waiting, 2, `check the processes of blue \(pay`},
+		"a neighbour convicts the code": {"spoil:tail01@start", record.Aborted, 1, `worse: tail01`},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := tell(t, parse(t, "train=5 processes=1 rate=6 unattended=true "+tt.story), 1)
@@ -38,7 +38,7 @@ func TestGateKnowsBystanders(t *testing.T) {
 
 func TestReleaseContinuesAfterTheRepairOfABystander(t *testing.T) {
 	r := tell(t, parse(t, "train=5 processes=1 rate=6 stale:pay-blue@share-blue stop:pay-blue/1s@waiting promote@waiting+18s"), 1)
-	if _, hasAsked := r.Moments["waiting"]; !hasAsked || r.Record.State.Status != run.Completed {
+	if _, hasAsked := r.Moments["waiting"]; !hasAsked || r.Record.State.Status != record.Completed {
 		t.Errorf("got %+v and a question: %t, want a release that asks and completes", r.Record.State, hasAsked)
 	}
 }

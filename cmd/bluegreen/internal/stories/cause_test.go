@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/control/run"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 )
 
 func TestReleaseFindsTheCauseOfHarm(t *testing.T) {
@@ -14,19 +14,19 @@ func TestReleaseFindsTheCauseOfHarm(t *testing.T) {
 	const rush = "rate=20 capacity=40 rush:150"
 	for _, tt := range []struct {
 		name, story string
-		want        run.Status
+		want        record.Status
 		move        string // in the journal
 		deployments int
 	}{
-		{"rush at full load", rush + "/90s@drain-green", run.Completed, "the traffic has fallen", 2},
-		{"rush in the ramp", rush + "/1m@share-blue", run.Completed, "green suffers at a load that no half has carried", 2},
-		{"outage in the load test", "database:100/30s@load-test+16s", run.Completed, "the harm has ended", 2},
-		{"short outage in the last watch", "database:100/30s@last-watch+3s", run.Completed, "worse than before the release", 2},
-		{"long outage in the last watch", "database:100/2m@last-watch+3s", run.Completed, "as a witness", 4},
-		{"witness of code with other services", "differs=services database:100/2m@last-watch+3s", run.Completed, "as a witness", 4},
-		{"late failures", "bad:order-fails@deploy-green", run.Aborted, "as a witness", 3},
-		{"late failures of a service without the SDK", "guarded=order bad:order-fails@deploy-green", run.Aborted, "as a witness", 3},
-		{"late slowness with a new configuration", "work=config bad:order-slow@deploy-green", run.Aborted, "as a witness", 3},
+		{"rush at full load", rush + "/90s@drain-green", record.Completed, "the traffic has fallen", 2},
+		{"rush in the ramp", rush + "/1m@share-blue", record.Completed, "green suffers at a load that no half has carried", 2},
+		{"outage in the load test", "database:100/30s@load-test+16s", record.Completed, "the harm has ended", 2},
+		{"short outage in the last watch", "database:100/30s@last-watch+3s", record.Completed, "worse than before the release", 2},
+		{"long outage in the last watch", "database:100/2m@last-watch+3s", record.Completed, "as a witness", 4},
+		{"witness of code with other services", "differs=services database:100/2m@last-watch+3s", record.Completed, "as a witness", 4},
+		{"late failures", "bad:order-fails@deploy-green", record.Aborted, "as a witness", 3},
+		{"late failures of a service without the SDK", "guarded=order bad:order-fails@deploy-green", record.Aborted, "as a witness", 3},
+		{"late slowness with a new configuration", "work=config bad:order-slow@deploy-green", record.Aborted, "as a witness", 3},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			r := tell(t, parse(t, smallFleet+"unattended=true "+tt.story), 1)
@@ -50,7 +50,7 @@ func TestFixDoesNotWait(t *testing.T) {
 
 func TestFailingServiceHidesNoSmallHalf(t *testing.T) {
 	r := tell(t, parse(t, "services=3 processes=1 rate=20 capacity=12 errors=14 unattended=true"), 1)
-	if got := r.Record.State; got.Status != run.Failed || len(r.Deployments) > 0 {
+	if got := r.Record.State; got.Status != record.Failed || len(r.Deployments) > 0 {
 		t.Errorf("got %+v after %d deployments, want a stop before the first one", got, len(r.Deployments))
 	}
 }

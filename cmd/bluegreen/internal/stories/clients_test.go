@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/control/run"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 	"github.com/bluegreen-go/bluegreen/internal/test/world"
 )
@@ -39,12 +39,12 @@ func TestGateSeesWhatClientsGet(t *testing.T) {
 			s := parse(t, "processes=1 rate=20 "+c.story)
 			s.Code, s.Unattended = c.code, true
 			s.Plan = "ramp: {steps: [50], hold: 80s}\ngates: [{name: health, health: {expect: [" + c.expect + "]}}]\n"
-			want := run.Aborted
+			want := record.Aborted
 			if c.wantReason == "" {
-				want = run.Completed
+				want = record.Completed
 			}
 			if c.expect != "" { // the judge takes the code for bad
-				s.Until, want = "drain-green", run.Running
+				s.Until, want = "drain-green", record.Running
 			}
 			r := tell(t, s, 1)
 			if _, isPastRamp := r.Moments["drain-green"]; isPastRamp != (c.wantReason == "") {
@@ -70,7 +70,7 @@ func measureClients(t *testing.T, story string, code func(world.Call) world.Effe
 		s.Code, s.Unattended = code, true
 		r := tellInSeries(t, world.Run, s, seed)
 		f.add(r, timeUntilEnd(r))
-		if _, isReplaced := r.Moments["deploy-green"]; !isReplaced && r.Record.State.Status != run.Completed {
+		if _, isReplaced := r.Moments["deploy-green"]; !isReplaced && r.Record.State.Status != record.Completed {
 			f.stoppedEarly++
 		}
 	}
@@ -97,7 +97,7 @@ func TestAimsForClients(t *testing.T) {
 	t.Run("errors", func(t *testing.T) {
 		const reportInterval = 11 * time.Second
 		is, was := measureClients(t, "impatient=10", failsAtRate(0.04)), measureClients(t, "impatient=10 earlier-sdk=all", failsAtRate(0.04))
-		if is.ends[run.Completed] > 0 || median(is.times) > median(was.times)+reportInterval {
+		if is.ends[record.Completed] > 0 || median(is.times) > median(was.times)+reportInterval {
 			t.Errorf("got %v, want stops as soon as with the previous SDK: %v", &is.figures, &was.figures)
 		}
 	})

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/bluegreen-go/bluegreen/control/run"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/test/world"
 )
 
@@ -37,11 +37,11 @@ var differences = map[string]expectedOutput{
 var waysThroughARelease = []struct {
 	name, events string
 	aborts       int
-	want         run.Status
+	want         record.Status
 }{
-	{"aborted before and after promote, and completed", "retry/5s@share-blue+8s retry/5s@drain-green+6s", 2, run.Completed},
-	{"rolled back", "rollback@completed+10s", 0, run.GivenUp},
-	{"given up", "give-up/5s@share-blue+8s", 1, run.GivenUp},
+	{"aborted before and after promote, and completed", "retry/5s@share-blue+8s retry/5s@drain-green+6s", 2, record.Completed},
+	{"rolled back", "rollback@completed+10s", 0, record.GivenUp},
+	{"given up", "give-up/5s@share-blue+8s", 1, record.GivenUp},
 }
 
 // TestColoursThatDiffer runs one way for each difference. With -n, as in the long form, it runs all ways.

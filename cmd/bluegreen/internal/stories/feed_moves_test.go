@@ -4,12 +4,12 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/bluegreen-go/bluegreen/control/run"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 )
 
 func TestHalfThatIsTooSmallForItsMessagesStopsTheLoadTest(t *testing.T) {
 	got := tell(t, parse(t, "services=1 processes=1 rate=4 ramp=production feed=heavy unattended=true"), 1).Record.State
-	if got.Status != run.Failed || got.Deployed || !strings.Contains(got.Why, "books rows falls behind on green") || !strings.Contains(got.Why, "add capacity") {
+	if got.Status != record.Failed || got.Deployed || !strings.Contains(got.Why, "books rows falls behind on green") || !strings.Contains(got.Why, "add capacity") {
 		t.Errorf("got %+v, want a stop for capacity before the deployment", got)
 	}
 }

@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/control/run"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 	"github.com/bluegreen-go/bluegreen/internal/test/world"
 )
@@ -95,7 +95,7 @@ var figureRows = []figureRow{
 
 // figures adds up the ends of releases. The zero value has none.
 type figures struct {
-	ends   map[run.Status]int
+	ends   map[record.Status]int
 	harms  []int
 	times  []time.Duration
 	prices []world.Price
@@ -109,12 +109,12 @@ var unjudgedService = regexp.MustCompile(`the hold is over: .*too few requests f
 
 func (f *figures) add(r world.Result, took time.Duration) {
 	if f.ends == nil {
-		f.ends = map[run.Status]int{}
+		f.ends = map[record.Status]int{}
 	}
 	f.ends[r.Record.State.Status]++
 	f.harms = append(f.harms, r.Harmed)
 	f.times = append(f.times, took)
-	if r.Record.State.Status == run.Completed && r.FirstHarm > 0 {
+	if r.Record.State.Status == record.Completed && r.FirstHarm > 0 {
 		f.unnoticed = append(f.unnoticed, timeUntilEnd(r)-r.FirstHarm)
 	}
 	if unjudgedService.MatchString(r.Journal) {
@@ -126,17 +126,17 @@ func (f *figures) add(r world.Result, took time.Duration) {
 }
 
 func (f *figures) runs() int              { return len(f.times) }
-func (f *figures) people() int            { return f.ends[run.Waiting] + f.ends[run.Failed] }
+func (f *figures) people() int            { return f.ends[record.Waiting] + f.ends[record.Failed] }
 func (f *figures) longest() time.Duration { return slices.Max(f.times) }
 
 // isTooStrict reports whether too many releases have stopped, if their code is good.
 func (f *figures) isTooStrict() bool {
-	return 100*f.ends[run.Aborted] > f.runs() || 100*f.people() > 2*f.runs()
+	return 100*f.ends[record.Aborted] > f.runs() || 100*f.people() > 2*f.runs()
 }
 
 // String returns the cells of a table.
 func (f *figures) String() string {
-	return fmt.Sprintf("%d | %d | %d | %d | %s", f.ends[run.Completed], f.ends[run.Aborted], f.people(), median(f.harms), median(f.times).Round(time.Second))
+	return fmt.Sprintf("%d | %d | %d | %d | %s", f.ends[record.Completed], f.ends[record.Aborted], f.people(), median(f.harms), median(f.times).Round(time.Second))
 }
 
 func median[T cmp.Ordered](values []T) T { return slices.Sorted(slices.Values(values))[len(values)/2] }
@@ -150,7 +150,7 @@ func (row figureRow) parse(t *testing.T) world.Story {
 }
 
 func (row figureRow) check(t *testing.T, f *figures) {
-	stopped := float64(f.ends[run.Aborted] + f.people())
+	stopped := float64(f.ends[record.Aborted] + f.people())
 	if stopped < row.minStopped*float64(f.runs()) || row.minStopped == 0 && f.isTooStrict() {
 		t.Errorf("%s: got the ends %v, want that a part of %g is stopped", row.name, f.ends, row.minStopped)
 	}

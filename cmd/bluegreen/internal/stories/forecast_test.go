@@ -4,8 +4,8 @@ import (
 	"math"
 	"testing"
 
-	"github.com/bluegreen-go/bluegreen/control/foresight"
-	"github.com/bluegreen-go/bluegreen/control/plan"
+	"github.com/bluegreen-go/bluegreen/internal/control/plan"
+	"github.com/bluegreen-go/bluegreen/internal/control/preflight/preview"
 )
 
 func TestForecastIsWithinAQuarterOfTheRelease(t *testing.T) {
@@ -16,7 +16,7 @@ func TestForecastIsWithinAQuarterOfTheRelease(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	f, err := foresight.Look(p, foresight.Estate{Traffic: map[string]float64{"order": s.Rate}})
+	f, err := preview.Look(p, preview.Estate{Traffic: map[string]float64{"order": s.Rate}})
 	if err != nil {
 		t.Fatal(err)
 	}

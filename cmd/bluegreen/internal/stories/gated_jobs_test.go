@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/control/run"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/test/world"
 )
 
@@ -13,17 +13,17 @@ func TestClosedGateLosesNoRunUnnoticed(t *testing.T) {
 	const loses, named = "the job order bill loses runs", "refused runs of order bill"
 	for name, c := range map[string]struct {
 		story string
-		want  run.Status
+		want  record.Status
 		says  []string
 	}{
-		"the lock is inside the gate": {"gate=before-lock", run.Completed, nil},
-		"each process has a ticker":   {"gate=no-lock ramp=quick", run.Completed, nil},
-		"the lock comes first":        {"gate=behind-lock unattended=true", run.Failed, []string{loses, "Nothing was deployed, and blue has its work back"}},
-		"there is no load test":       {"gate=behind-lock ramp=quick deploy=slow unattended=true", run.Completed, []string{loses, named}},
+		"the lock is inside the gate": {"gate=before-lock", record.Completed, nil},
+		"each process has a ticker":   {"gate=no-lock ramp=quick", record.Completed, nil},
+		"the lock comes first":        {"gate=behind-lock unattended=true", record.Failed, []string{loses, "Nothing was deployed, and blue has its work back"}},
+		"there is no load test":       {"gate=behind-lock ramp=quick deploy=slow unattended=true", record.Completed, []string{loses, named}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := tell(t, parse(t, "services=1 processes=1 rate=6 "+c.story), 1)
-			if got := r.Record.State; got.Status != c.want || got.Deployed != (c.want == run.Completed) {
+			if got := r.Record.State; got.Status != c.want || got.Deployed != (c.want == record.Completed) {
 				t.Errorf("got %+v, want a release that is %s", got, c.want)
 			}
 			for _, text := range c.says {
@@ -49,7 +49,7 @@ func TestJobThatNoLongerStartsIsHarm(t *testing.T) {
 		return world.Effect{}
 	}
 	r := tell(t, s, 1)
-	if got := r.Record.State; got.Status == run.Completed || !strings.Contains(r.Journal, "a run of the job reprice has been due") {
+	if got := r.Record.State; got.Status == record.Completed || !strings.Contains(r.Journal, "a run of the job reprice has been due") {
 		t.Errorf("got %+v, want a stop that names the job", got)
 	}
 }

@@ -14,8 +14,8 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/bluegreen-go/bluegreen/internal/pause"
 	"github.com/bluegreen-go/bluegreen/internal/test/world"
+	"github.com/bluegreen-go/bluegreen/internal/wait/pause"
 )
 
 const ms = time.Millisecond

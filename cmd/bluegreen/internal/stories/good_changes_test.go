@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/control/gate"
-	"github.com/bluegreen-go/bluegreen/control/run"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
+	"github.com/bluegreen-go/bluegreen/internal/control/verdict"
 	"github.com/bluegreen-go/bluegreen/internal/test/world"
 )
 
@@ -144,10 +144,10 @@ func TestGoodChanges(t *testing.T) {
 	for _, c := range goodChanges {
 		t.Run(c.name, func(t *testing.T) {
 			r := c.release(t)
-			if got := r.Record.State; got.Status != run.Completed {
+			if got := r.Record.State; got.Status != record.Completed {
 				t.Fatalf("got %s: %s; want a release that completes without a question", got.StatusText(), got.Why)
 			}
-			if !slices.ContainsFunc(r.Record.Log, func(c run.Change) bool { return c.HealthState == gate.Healthy }) {
+			if !slices.ContainsFunc(r.Record.Log, func(c record.Change) bool { return c.HealthState == verdict.Healthy }) {
 				t.Error("the gate has never found the new code healthy")
 			}
 			if alarm := falseAlarm.FindString(r.Journal); alarm != "" {
@@ -162,7 +162,7 @@ var falseAlarm = regexp.MustCompile(`.*(worse than before|brake).*`)
 func TestBadChanges(t *testing.T) {
 	for reason, c := range badChanges {
 		t.Run(c.name, func(t *testing.T) {
-			if got := c.release(t).Record.State; got.Status != run.Aborted || !regexp.MustCompile(reason).MatchString(got.Why) {
+			if got := c.release(t).Record.State; got.Status != record.Aborted || !regexp.MustCompile(reason).MatchString(got.Why) {
 				t.Errorf("got %s: %s; want an abort for %q", got.StatusText(), got.Why, reason)
 			}
 		})

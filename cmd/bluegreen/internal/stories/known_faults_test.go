@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/control/run"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/test/replay"
 	"github.com/bluegreen-go/bluegreen/internal/test/world"
 )
@@ -44,7 +44,7 @@ var knownFaults = []knownFault{
 	},
 	{
 		name: "scale-in in a second outage", story: scaleInDuringOutage,
-		missesAim: func(r world.Result) bool { return r.Record.State.Status != run.Completed },
+		missesAim: func(r world.Result) bool { return r.Record.State.Status != record.Completed },
 		fault:     "attempts to connect to a stopped host count as harm although no request fails, so the operator rolls back",
 	},
 	{

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/control/run"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/test/world"
 )
 
@@ -41,7 +41,7 @@ func TestColourThatNacosHasLostKeepsItsCalls(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			r := tell(t, parse(t, "processes=1 rate=4 ramp=quick "+story), 1)
 			wantNoHarmOrExcuse(t, r)
-			if r.Record.State.Status != run.Completed || !strings.Contains(r.Journal, "this process keeps calling them") {
+			if r.Record.State.Status != record.Completed || !strings.Contains(r.Journal, "this process keeps calling them") {
 				t.Errorf("got %+v, want a completed release in which callers have kept the colour", r.Record.State)
 			}
 		})

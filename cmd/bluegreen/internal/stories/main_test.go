@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/cli"
-	"github.com/bluegreen-go/bluegreen/control/given"
+	"github.com/bluegreen-go/bluegreen/internal/control/plan/given"
 	"github.com/bluegreen-go/bluegreen/internal/test/leakcheck"
 	"github.com/bluegreen-go/bluegreen/internal/test/world"
 )

@@ -7,20 +7,20 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/bluegreen-go/bluegreen/control/run"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/test/world"
 )
 
 func TestRunnerDoesNotAddToTheHarm(t *testing.T) {
 	for _, tt := range []struct {
 		name, story string
-		want        run.Status
+		want        record.Status
 		says        string // in the journal
 		maxHarmed   int    // requests that the old code or the spoilt processes harm
 	}{
-		{"old code fails", "rate=12 old:fails@start database:30/3m@deploy-green", run.Completed, "the old code has done worse as a witness", 80},
-		{"no process starts in an outage", "blackout/150s@last-watch", run.Completed, "the old code has not come back as a witness", 0},
-		{"blue has stale connections", "stale:order-blue@deploy-green", run.Waiting, "check the processes of blue (order order-blue-0:1)", 200},
+		{"old code fails", "rate=12 old:fails@start database:30/3m@deploy-green", record.Completed, "the old code has done worse as a witness", 80},
+		{"no process starts in an outage", "blackout/150s@last-watch", record.Completed, "the old code has not come back as a witness", 0},
+		{"blue has stale connections", "stale:order-blue@deploy-green", record.Waiting, "check the processes of blue (order order-blue-0:1)", 200},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			r := tell(t, parse(t, smallFleet+"unattended=true "+tt.story), 1)
@@ -54,7 +54,7 @@ func drawMisleadingHarm(t *testing.T, seed uint64) trial {
 }
 
 func checkMisleadingHarm(t *testing.T, all *figures, _ map[string]*figures) {
-	if 100*all.ends[run.Aborted] > all.runs() {
+	if 100*all.ends[record.Aborted] > all.runs() {
 		t.Errorf("got the ends %v, want at most 1 %% of aborts", all.ends)
 	}
 }

@@ -36,7 +36,7 @@ type mutant struct {
 
 // withoutRow returns the mutant that reacts to nothing in a phase.
 func withoutRow(phase, story, want string) mutant {
-	empty := insertion{"control/internal/response/decide.go", "Decide", "Table[" + phase + "] = nil"}
+	empty := insertion{"internal/control/response/decide.go", "Decide", "Table[" + phase + "] = nil"}
 	return mutant{"the table lacks the row " + phase, []insertion{empty}, randomStoryWith(story), []string{"BROKEN in 1 stories: " + want}}
 }
 
@@ -50,14 +50,14 @@ var mutants = []mutant{
 	withoutRow("LastWatch", `rate=8 .* bad:order-fails@last-watch`, "users stayed on bad code"),
 	{
 		name:       "the runner keeps a bad witness",
-		insertions: []insertion{{"control/internal/baseline/contrast.go", "Contrast", "return strongest"}},
+		insertions: []insertion{{"internal/control/verdict/baseline/contrast.go", "Contrast", "return strongest"}},
 		args:       randomStoryWith(`old:fails`),
 		want:       []string{"a move of the runner did harm", "a witness cost more than it saved"},
 	},
 	{
 		name: "the runner aborts every ramp",
 		insertions: []insertion{
-			{"control/internal/response/decide.go", "decide", `if d.Phase == Ramp { return d.convict(textRelapse.New()) }`},
+			{"internal/control/response/decide.go", "decide", `if d.Phase == Ramp { return d.convict(textRelapse.New()) }`},
 		},
 		args: []string{"-test.run=TestRandomStories", "-n=20", "-shrink=false"},
 		want: []string{`good code was aborted: in \d+ of 20 stories; want at most`},
@@ -65,9 +65,9 @@ var mutants = []mutant{
 	{
 		name: "the verdict finds nothing",
 		insertions: []insertion{
-			{"control/gate/internal/decide/table.go", "applyTable", "return compare.Ignored, 0"},
-			{"control/internal/baseline/harm.go", "Compare", "return nil"},
-			{"control/internal/baseline/sums.go", "Excess", "return strongest"},
+			{"internal/control/verdict/decide/table.go", "applyTable", "return compare.Ignored, 0"},
+			{"internal/control/verdict/baseline/harm.go", "Compare", "return nil"},
+			{"internal/control/verdict/baseline/sums.go", "Excess", "return strongest"},
 		},
 		args: []string{"-test.run=TestNamedStories/^(failing_code|late_failures_at_two_requests_a_second)$"},
 		want: []string{`got a stop by .*, want the verdict`, `got \d+ harmed requests, want at most`, "got a stop by nobody, want the baseline"},
@@ -75,7 +75,7 @@ var mutants = []mutant{
 	{
 		name: "the timeline says that users are well",
 		insertions: []insertion{
-			{"control/run/internal/account/users.go", "users", "return timeline.Users{State: timeline.AsBefore}, bystanders"},
+			{"internal/control/status/timeline/users.go", "users", "return timeline.Users{State: timeline.AsBefore}, bystanders"},
 		},
 		args: []string{"-test.run=TestRandomStories", "-n=2", "-shrink=false", "-story=processes=1 unattended=true bad:stock-fails@deploy-green"},
 		want: []string{"timeline is untrue"},

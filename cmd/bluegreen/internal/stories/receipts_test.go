@@ -3,17 +3,17 @@ package stories
 import (
 	"testing"
 
-	"github.com/bluegreen-go/bluegreen/control/run"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 )
 
 func TestWorkOutlivesItsRequestButNoRestartCutsIt(t *testing.T) {
 	for name, c := range map[string]struct {
 		story string
-		want  run.Status
+		want  record.Status
 	}{
-		"a release":  {"", run.Completed},
-		"restarts":   {"protocol=grpc stop:stock-green/1s@start stop:stock-blue/1s@share-blue+5s", run.Completed},
-		"a rollback": {"processes=1 rollback@deploy-green+1s", run.GivenUp},
+		"a release":  {"", record.Completed},
+		"restarts":   {"protocol=grpc stop:stock-green/1s@start stop:stock-blue/1s@share-blue+5s", record.Completed},
+		"a rollback": {"processes=1 rollback@deploy-green+1s", record.GivenUp},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := tell(t, parse(t, "rate=20 work=receipts "+c.story), 1)

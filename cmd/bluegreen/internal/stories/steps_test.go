@@ -7,14 +7,14 @@ import (
 	"testing"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/control/run"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/test/world"
 )
 
 func TestSlownessStopsTheFirstDrainOnlyIfItReturns(t *testing.T) {
-	for want, isSlow := range map[run.Status]func(world.Call) bool{
-		run.Failed:    func(c world.Call) bool { return c.Load > 31 },
-		run.Completed: func(c world.Call) bool { return c.Elapsed > 40*time.Second && c.Elapsed < 65*time.Second },
+	for want, isSlow := range map[record.Status]func(world.Call) bool{
+		record.Failed:    func(c world.Call) bool { return c.Load > 31 },
+		record.Completed: func(c world.Call) bool { return c.Elapsed > 40*time.Second && c.Elapsed < 65*time.Second },
 	} {
 		s := parse(t, "services=1 processes=1 rate=40")
 		s.Plan, s.Unattended = "ramp: {steps: [50], hold: 15s}\n", true
@@ -34,12 +34,12 @@ func TestSlownessStopsTheFirstDrainOnlyIfItReturns(t *testing.T) {
 func TestHarmDuringAnOutageStopsTheRelease(t *testing.T) {
 	for name, c := range map[string]struct {
 		events string
-		want   run.Status
+		want   record.Status
 		why    string
 	}{
-		"reports return late":           {"bad:order-fails cut:gateway/55s cut:order-blue/55s", run.Aborted, "gate health has failed: worse"},
-		"good colour returns late":      {"bad:order-green-fails cut:order-blue/55s", run.Waiting, "the health gate needs a decision: both colours run the same code, so check the processes of green"},
-		"first reports show no traffic": {"bad:order-green-fails cut:gateway/55s cut:order-blue/55s", run.Waiting, "the health gate needs a decision: both colours run the same code, so check the processes of green"},
+		"reports return late":           {"bad:order-fails cut:gateway/55s cut:order-blue/55s", record.Aborted, "gate health has failed: worse"},
+		"good colour returns late":      {"bad:order-green-fails cut:order-blue/55s", record.Waiting, "the health gate needs a decision: both colours run the same code, so check the processes of green"},
+		"first reports show no traffic": {"bad:order-green-fails cut:gateway/55s cut:order-blue/55s", record.Waiting, "the health gate needs a decision: both colours run the same code, so check the processes of green"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := parse(t, "services=1 processes=1 rate=4 "+strings.ReplaceAll(c.events+" outage/40s ", " ", "@open-green+25s "))
@@ -60,7 +60,7 @@ func TestBatchOfSlowRequestsIsNoHarm(t *testing.T) {
 			s := parse(t, smallFleet+story)
 			s.Unattended = true
 			r := tell(t, s, 1)
-			if r.Record.State.Status != run.Completed || r.StoppedBy != world.ByNobody {
+			if r.Record.State.Status != record.Completed || r.StoppedBy != world.ByNobody {
 				t.Errorf("got %+v and a stop by %v, want a release without a stop", r.Record.State, r.StoppedBy)
 			}
 			if r.Exports < 300 {
@@ -73,7 +73,7 @@ func TestBatchOfSlowRequestsIsNoHarm(t *testing.T) {
 func TestCodeThatFailsOnlyUnderLoadIsAborted(t *testing.T) {
 	s := parse(t, "services=1 processes=1 rate=20 bad:order-chokes@start")
 	s.Unattended = true
-	if got := tell(t, s, 1).Record.State; got.Status != run.Aborted {
+	if got := tell(t, s, 1).Record.State; got.Status != record.Aborted {
 		t.Errorf("got %+v, want an abort", got)
 	}
 }

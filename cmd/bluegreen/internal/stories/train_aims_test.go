@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/control/run"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 	"github.com/bluegreen-go/bluegreen/internal/test/world"
 )
@@ -90,7 +90,7 @@ func measureGoodTrains(t *testing.T, seeds []uint64) {
 		all.add(r, timeUntilEnd(r))
 	}
 	fmt.Printf("good: %v\n", all.ends)
-	if limit := (len(seeds) + 24) / 25; all.ends[run.Aborted] > 0 || all.people() > limit {
+	if limit := (len(seeds) + 24) / 25; all.ends[record.Aborted] > 0 || all.people() > limit {
 		t.Errorf("got the ends %v, want no abort and at most %d stops", all.ends, limit)
 	}
 }
@@ -106,7 +106,7 @@ func measureBadTrains(t *testing.T, seeds []uint64) {
 		service := pick(rand.New(rand.NewPCG(seed, 5)), "order", "stock")
 		fault := fmt.Sprintf("bad:%s-fails@%s", service, moment)
 		r := runTrain(t, "bad", withBystanders(t, fault, seed, momentsAround(moment)...), seed)
-		if got := r.Record.State; got.Status != run.Aborted || !strings.Contains(got.Why, "worse: "+service) || timeToLeave(r) > world.RecoveryLimit {
+		if got := r.Record.State; got.Status != record.Aborted || !strings.Contains(got.Why, "worse: "+service) || timeToLeave(r) > world.RecoveryLimit {
 			t.Errorf("seed %d: got %+v after %v, want an abort within %v that names %s", seed, got, timeToLeave(r), world.RecoveryLimit, service)
 		}
 		control, hasRun := controls[fault]
@@ -127,14 +127,14 @@ func measureBadTrains(t *testing.T, seeds []uint64) {
 
 // measureBrokenNeighbors lets the new code break an unchanged callee, or an unchanged caller.
 func measureBrokenNeighbors(t *testing.T, seeds []uint64) {
-	ends := map[run.Status]int{}
+	ends := map[record.Status]int{}
 	for _, seed := range seeds {
 		moment, _ := take(seed, world.Phases()...)
 		neighbor := pick(rand.New(rand.NewPCG(seed, 6)), "tail01", "pay")
 		ends[runTrain(t, "neighbour", withBystanders(t, "spoil:"+neighbor+"@"+moment, seed, momentsAround(moment)...), seed).Record.State.Status]++
 	}
 	fmt.Printf("neighbour: %v\n", ends)
-	if ends[run.Completed] > 0 {
+	if ends[record.Completed] > 0 {
 		t.Errorf("got the ends %v, want that none completes", ends)
 	}
 }

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/control/run"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/test/world"
 )
 
@@ -148,7 +148,7 @@ func measureBadService(t *testing.T, service string, maxHarmed int, missRate flo
 	for _, r := range runTrains(t, "bad-"+service, s) {
 		all.add(r, timeUntilEnd(r))
 		got := r.Record.State
-		if isStopped := got.Status == run.Aborted || got.IsAsking; !isStopped || !strings.Contains(got.Why, service) {
+		if isStopped := got.Status == record.Aborted || got.IsAsking; !isStopped || !strings.Contains(got.Why, service) {
 			t.Logf("no stop that names %s while the old code runs: %+v", service, got)
 			missed++
 		}

@@ -4,21 +4,21 @@ import (
 	"regexp"
 	"testing"
 
-	"github.com/bluegreen-go/bluegreen/control/run"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 )
 
 func TestReleaseNights(t *testing.T) {
 	for name, tt := range map[string]struct {
 		story string
-		end   run.Status
+		end   record.Status
 		says  string
 	}{
-		"hotfix":             {"bad:stock-fails@start hotfix:stock@aborted", run.Completed, `NOTE\n.* stock +2\.10 +2\.30 +instead of 2\.20`},
-		"left behind":        {"bad:stock-nostart@start leave:stock@deploy-blue+150s", run.Completed, `not started on blue yet: stock; to continue without stock`},
-		"left, then amended": {"leave:stock@deploy-green+500ms join:coupon@replace+35s", run.Completed, `coupon .*joins the channel\n.* stock +2\.20 +2\.10 +leaves the release, so its old code replaces 2\.20`},
-		"joins":              {"join:coupon@share-blue undo@completed+30s", run.GivenUp, `coupon +6\.10 +6\.20 .*joins the channel`},
-		"later change":       {"patch:order@completed+10s undo@completed+1m", run.Completed, `order went from "1\.10" to "1\.20", and now runs "1\.40"`},
-		"withdrawn":          {"leave:stock@share-blue get@completed+5s", run.Completed, `\| stock \| 2\.10 \| 2\.10 \|.* its old code replaces 2\.20`},
+		"hotfix":             {"bad:stock-fails@start hotfix:stock@aborted", record.Completed, `NOTE\n.* stock +2\.10 +2\.30 +instead of 2\.20`},
+		"left behind":        {"bad:stock-nostart@start leave:stock@deploy-blue+150s", record.Completed, `not started on blue yet: stock; to continue without stock`},
+		"left, then amended": {"leave:stock@deploy-green+500ms join:coupon@replace+35s", record.Completed, `coupon .*joins the channel\n.* stock +2\.20 +2\.10 +leaves the release, so its old code replaces 2\.20`},
+		"joins":              {"join:coupon@share-blue undo@completed+30s", record.GivenUp, `coupon +6\.10 +6\.20 .*joins the channel`},
+		"later change":       {"patch:order@completed+10s undo@completed+1m", record.Completed, `order went from "1\.10" to "1\.20", and now runs "1\.40"`},
+		"withdrawn":          {"leave:stock@share-blue get@completed+5s", record.Completed, `\| stock \| 2\.10 \| 2\.10 \|.* its old code replaces 2\.20`},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := tell(t, parse(t, "train=5 processes=1 rate=4 ramp=quick "+tt.story), 1)

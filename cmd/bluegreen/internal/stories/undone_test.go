@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/control/run"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/test/world"
 )
 
@@ -21,7 +21,7 @@ var undoneAims = []aim{
 
 func atMostCompleted(percent int) func(*testing.T, *figures, map[string]*figures) {
 	return func(t *testing.T, all *figures, _ map[string]*figures) {
-		if 100*all.ends[run.Completed] > percent*all.runs() {
+		if 100*all.ends[record.Completed] > percent*all.runs() {
 			t.Errorf("got the ends %v, want that at most %d %% complete", all.ends, percent)
 		}
 	}
@@ -58,7 +58,7 @@ func TestUndoneWorkIsHarm(t *testing.T) {
 		"bad:order-dies@share-green":                 "worse than before the release: order: ",
 	} {
 		r := tell(t, parse(t, smallFleet+"unattended=true "+story), 1)
-		if got := r.Record.State.Status; got == run.Completed || !strings.Contains(r.Journal, want) {
+		if got := r.Record.State.Status; got == record.Completed || !strings.Contains(r.Journal, want) {
 			t.Errorf("%s: got a release that is %s, want one that stops and says %q", story, got, want)
 		}
 	}
@@ -66,7 +66,7 @@ func TestUndoneWorkIsHarm(t *testing.T) {
 
 func TestBacklogBurstAndDelayAreNoHarm(t *testing.T) {
 	r := tell(t, parse(t, smallFleet+"unattended=true feed=backlog work=messages delay=30s burst/1m@load-test"), 1)
-	if got := r.Record.State; got.Status != run.Completed || r.StoppedBy != world.ByNobody {
+	if got := r.Record.State; got.Status != record.Completed || r.StoppedBy != world.ByNobody {
 		t.Errorf("got %+v and a stop by %v, want a release that completes without a finding", got, r.StoppedBy)
 	}
 }

@@ -7,14 +7,14 @@ import (
 	"testing"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/control/run"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/test/world"
 )
 
 func TestWorkersKeepThePromises(t *testing.T) {
-	for story, want := range map[string]run.Status{
-		"services=1 work=workers":                       run.Completed,
-		"services=1 work=workers bad:order-hangs@start": run.GivenUp,
+	for story, want := range map[string]record.Status{
+		"services=1 work=workers":                       record.Completed,
+		"services=1 work=workers bad:order-hangs@start": record.GivenUp,
 	} {
 		if r := tell(t, parse(t, story), 1); r.Record.State.Status != want || r.Work["worker"] == 0 {
 			t.Errorf("%s: got a release that is %s after %d tasks, want %s", story, r.Record.State.Status, r.Work["worker"], want)
@@ -38,7 +38,7 @@ func TestBadWorkerIsStoppedInOneProcess(t *testing.T) {
 				}
 				return effect
 			}
-			if got := tell(t, s, 1).Record.State; got.Status != run.Aborted || !strings.Contains(got.Why, "worker:mail") || !strings.Contains(got.Why, name) {
+			if got := tell(t, s, 1).Record.State; got.Status != record.Aborted || !strings.Contains(got.Why, "worker:mail") || !strings.Contains(got.Why, name) {
 				t.Errorf("got a release that is %s because %q, want an abort for the worker", got.Status, got.Why)
 			}
 		})

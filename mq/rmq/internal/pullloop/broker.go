@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
-	"github.com/bluegreen-go/bluegreen/internal/wake"
+	"github.com/bluegreen-go/bluegreen/internal/wait/wake"
 )
 
 // Pauses between two attempts to reach a broker. The longest one is well below Timings.BrokerRecoveryPeriod.

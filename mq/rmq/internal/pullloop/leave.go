@@ -9,8 +9,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/pause"
 	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
+	"github.com/bluegreen-go/bluegreen/internal/wait/pause"
 )
 
 // finalRequestTimeout is the timeout of requests after the deadline of Leave, and of the last requests to a

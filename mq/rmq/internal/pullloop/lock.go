@@ -8,8 +8,8 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/pause"
 	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
+	"github.com/bluegreen-go/bluegreen/internal/wait/pause"
 )
 
 // Pauses between two attempts to lock a queue that another member holds. They are short at first,

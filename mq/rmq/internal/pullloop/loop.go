@@ -8,9 +8,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/backoff"
 	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
-	"github.com/bluegreen-go/bluegreen/internal/wake"
+	"github.com/bluegreen-go/bluegreen/internal/wait/backoff"
+	"github.com/bluegreen-go/bluegreen/internal/wait/wake"
 )
 
 // Loop is a member of a consumer group. Its methods may be called concurrently.

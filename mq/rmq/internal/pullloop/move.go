@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/pause"
+	"github.com/bluegreen-go/bluegreen/internal/wait/pause"
 )
 
 // setAssigned records whether the queue is assigned to this member. Only rebalanceLoop calls it.

@@ -3,7 +3,7 @@ package pullloop
 import (
 	"time"
 
-	meter "github.com/bluegreen-go/bluegreen/internal/progress"
+	meter "github.com/bluegreen-go/bluegreen/internal/report/progress"
 	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
 )
 

@@ -4,8 +4,8 @@ import (
 	"errors"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/pause"
 	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
+	"github.com/bluegreen-go/bluegreen/internal/wait/pause"
 )
 
 // handlerWaitLimit is how long the next pull waits for running handlers if no further message is waiting.

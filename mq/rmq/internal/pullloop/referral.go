@@ -3,8 +3,8 @@ package pullloop
 import (
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/pause"
 	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
+	"github.com/bluegreen-go/bluegreen/internal/wait/pause"
 )
 
 // An ordered message that fails on new code blocks its queue, and one failure does not show whether the code

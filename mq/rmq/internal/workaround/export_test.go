@@ -7,7 +7,7 @@ import (
 
 	"github.com/apache/rocketmq-client-go/v2"
 
-	"github.com/bluegreen-go/bluegreen/internal/libversion"
+	"github.com/bluegreen-go/bluegreen/internal/process/libversion"
 )
 
 // SimulateUnknownVersion makes the linked version of the client unknown until the test ends.

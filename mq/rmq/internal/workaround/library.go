@@ -14,7 +14,7 @@ import (
 	"github.com/apache/rocketmq-client-go/v2/primitive"
 	"github.com/apache/rocketmq-client-go/v2/producer"
 
-	"github.com/bluegreen-go/bluegreen/internal/libversion"
+	"github.com/bluegreen-go/bluegreen/internal/process/libversion"
 )
 
 var library = libversion.Declare(&libversion.Library{

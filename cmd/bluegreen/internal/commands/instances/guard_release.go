@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/external"
-	"github.com/bluegreen-go/bluegreen/internal/javarule"
-	"github.com/bluegreen-go/bluegreen/registry/guard"
+	"github.com/bluegreen-go/bluegreen/internal/registry/guard"
+	"github.com/bluegreen-go/bluegreen/internal/registry/javarule"
 )
 
 // restore returns the instances to their state before the guard, and removes the rules for their calls.

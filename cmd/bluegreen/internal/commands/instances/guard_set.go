@@ -9,10 +9,10 @@ import (
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/connect"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/external"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/session"
-	"github.com/bluegreen-go/bluegreen/control/store"
-	"github.com/bluegreen-go/bluegreen/internal/pause"
-	"github.com/bluegreen-go/bluegreen/internal/reportread"
-	"github.com/bluegreen-go/bluegreen/registry/guard"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/registry/guard"
+	"github.com/bluegreen-go/bluegreen/internal/report/reportread"
+	"github.com/bluegreen-go/bluegreen/internal/wait/pause"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 

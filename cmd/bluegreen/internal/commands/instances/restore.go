@@ -14,8 +14,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/printer"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/session"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/usage"
-	"github.com/bluegreen-go/bluegreen/internal/pause"
-	"github.com/bluegreen-go/bluegreen/registry/guard"
+	"github.com/bluegreen-go/bluegreen/internal/registry/guard"
+	"github.com/bluegreen-go/bluegreen/internal/wait/pause"
 )
 
 // restoreFlags contains the flags of registry restore.

@@ -14,7 +14,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/jobstatus"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/session"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/usage"
-	"github.com/bluegreen-go/bluegreen/control/view"
+	"github.com/bluegreen-go/bluegreen/internal/control/status"
 	"github.com/bluegreen-go/bluegreen/job"
 )
 
@@ -60,7 +60,7 @@ func newResumeCommand(g *session.Globals) *cobra.Command {
 func pauseJob(ctx context.Context, client *session.Client, jobs *jobReader, e jobEditArgs) error {
 	return editJob(ctx, client, jobs, e, func(admin *job.Admin) error { return admin.Hold(ctx, e.job, job.NoteOf(client.Author, e.reason)) },
 		func(_, _ *job.Agreement) string {
-			return "paused " + view.JobNote{By: client.Author, Reason: e.reason}.String()
+			return "paused " + status.JobNote{By: client.Author, Reason: e.reason}.String()
 		})
 }
 

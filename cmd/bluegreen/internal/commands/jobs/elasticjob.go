@@ -17,10 +17,10 @@ import (
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/printer"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/session"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/usage"
-	"github.com/bluegreen-go/bluegreen/control/view"
+	"github.com/bluegreen-go/bluegreen/internal/control/status"
 	"github.com/bluegreen-go/bluegreen/internal/input/text"
-	"github.com/bluegreen-go/bluegreen/job/elasticjob"
-	"github.com/bluegreen-go/bluegreen/registry/guard"
+	"github.com/bluegreen-go/bluegreen/internal/job/elasticjob"
+	"github.com/bluegreen-go/bluegreen/internal/registry/guard"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -152,7 +152,7 @@ func drainElasticjob(ctx context.Context, client *session.Client, f elasticjobFl
 }
 
 // printStateChanges prints the state of each job and colour when it changes.
-func printStateChanges(ctx context.Context, out *printer.Printer, status func() elasticjob.Status) error {
+func printStateChanges(ctx context.Context, out *printer.Printer, st func() elasticjob.Status) error {
 	reported := map[string]string{}
 	every := time.NewTicker(time.Second)
 	defer every.Stop()
@@ -162,11 +162,11 @@ func printStateChanges(ctx context.Context, out *printer.Printer, status func() 
 			return nil
 		case <-every.C: // also before the first check: nothing is known yet
 		}
-		found := status()
+		found := st()
 		for _, s := range found.Jobs {
 			key, now := s.Job+"/"+s.Color.String(), s.String()
 			if found.Err != nil {
-				now += ": " + view.Line(found.Err)
+				now += ": " + status.Line(found.Err)
 			}
 			if reported[key] == now {
 				continue

@@ -12,7 +12,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/external"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/printer"
-	"github.com/bluegreen-go/bluegreen/job/elasticjob"
+	"github.com/bluegreen-go/bluegreen/internal/job/elasticjob"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 

@@ -12,8 +12,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/exit"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/jobstatus"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/session"
-	"github.com/bluegreen-go/bluegreen/control/store"
-	"github.com/bluegreen-go/bluegreen/control/view"
+	"github.com/bluegreen-go/bluegreen/internal/control/status"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
 	"github.com/bluegreen-go/bluegreen/job"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -56,7 +56,7 @@ func runJob(ctx context.Context, client *session.Client, jobs *jobReader, e jobE
 			return err
 		}
 	}
-	if why := jobstatus.ClockProblems((*view.Job)(s)); len(why) > 0 && e.lane == "" {
+	if why := jobstatus.ClockProblems((*status.Job)(s)); len(why) > 0 && e.lane == "" {
 		return fmt.Errorf("service %s, job %s: cannot request a run: %s", e.service, e.job, why[0])
 	}
 	note := job.NoteOf(client.Author, e.reason)
@@ -122,7 +122,7 @@ const maxClockSkew = time.Minute
 // would run.
 func nextUnusedTriggerTime(now time.Time, s *jobStatus) time.Time {
 	now = now.UTC().Truncate(time.Millisecond)
-	last := (*view.Job)(s).LastFire()
+	last := (*status.Job)(s).LastFire()
 	for _, it := range s.Items {
 		if it.InLane.After(last) {
 			last = it.InLane

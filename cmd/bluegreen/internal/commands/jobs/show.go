@@ -16,11 +16,12 @@ import (
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/printer"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/session"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/usage"
-	"github.com/bluegreen-go/bluegreen/control/view"
+	"github.com/bluegreen-go/bluegreen/internal/control/status"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 )
 
-// jobStatus is a [view.Job] with the methods that print it.
-type jobStatus view.Job
+// jobStatus is a [status.Job] with the methods that print it.
+type jobStatus status.Job
 
 func newJobListCommand(g *session.Globals) *cobra.Command {
 	client := g.NewClient()
@@ -83,15 +84,15 @@ func formatOptionalTime(t time.Time) string {
 	if t.IsZero() {
 		return "-"
 	}
-	return view.Stamp(t)
+	return message.Stamp(t)
 }
 
 func (s *jobStatus) describeLastRun() string {
-	text := formatOptionalTime((*view.Job)(s).LastFire())
+	text := formatOptionalTime((*status.Job)(s).LastFire())
 	if s.Overdue != nil {
 		text += ", OVERDUE"
 	}
-	if slices.ContainsFunc(s.Items, func(it view.JobItem) bool { return it.Cut }) {
+	if slices.ContainsFunc(s.Items, func(it status.JobItem) bool { return it.Cut }) {
 		text += ", CUT"
 	}
 	return text
@@ -100,7 +101,7 @@ func (s *jobStatus) describeLastRun() string {
 func (s *jobStatus) describeShards() string {
 	bad := 0
 	for _, it := range s.Items {
-		if it.State == view.ItemUnreadable {
+		if it.State == status.ItemUnreadable {
 			bad++
 		}
 	}
@@ -158,7 +159,7 @@ func (s *jobStatus) describeNextRun() string {
 		}
 	}
 	if rest > 0 {
-		parts = append(parts, "and "+view.Count(rest))
+		parts = append(parts, "and "+status.Count(rest))
 	}
 	return strings.Join(parts, ", ")
 }
@@ -183,7 +184,7 @@ never run.`,
 					return err
 				}
 				if err := connect.CheckWritable(cmd.Context(), jobs.Coordinator); err != nil {
-					s.Nobody = append(s.Nobody, view.Line(err)+"; only jobs without claims run")
+					s.Nobody = append(s.Nobody, status.Line(err)+"; only jobs without claims run")
 				}
 				if g.Out.IsStructured() {
 					return g.Out.Encode(s)
@@ -203,10 +204,10 @@ func writeJob(out io.Writer, s *jobStatus) {
 	}
 	rows := [][]string{{"Job:", s.Service + " " + s.Job}, {"Schedule:", printer.DashIfEmpty(jobstatus.DescribeSchedule(s.Schedule))}, {"Shards:", fmt.Sprint(len(s.Items))}, {"Agreed on:", agreed}}
 	if s.Manual != nil {
-		rows = append(rows, []string{"Manual run:", view.Stamp(s.Manual.At) + " " + s.Manual.String()})
+		rows = append(rows, []string{"Manual run:", message.Stamp(s.Manual.At) + " " + s.Manual.String()})
 	}
 	if run := s.InLane; run != nil {
-		rows = append(rows, []string{"In lane " + run.Lane + ":", view.Stamp(run.At) + " " + run.String() + ", " + run.Who()})
+		rows = append(rows, []string{"In lane " + run.Lane + ":", message.Stamp(run.At) + " " + run.String() + ", " + run.Who()})
 	}
 	printer.WriteTable(out, rows)
 	if s.Overdue != nil {
@@ -272,7 +273,7 @@ func (s *jobStatus) writeShards(out io.Writer) {
 // the ID.
 func (s *jobStatus) hostLabel(id, host string) string {
 	same := 0
-	if at := slices.IndexFunc(s.Members, func(m view.JobMember) bool { return m.ID == id }); at >= 0 {
+	if at := slices.IndexFunc(s.Members, func(m status.JobMember) bool { return m.ID == id }); at >= 0 {
 		host = s.Members[at].Host
 	}
 	for _, m := range s.Members {

@@ -11,8 +11,9 @@ import (
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/exit"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/jobstatus"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/printer"
-	"github.com/bluegreen-go/bluegreen/control/store"
-	"github.com/bluegreen-go/bluegreen/control/view"
+	"github.com/bluegreen-go/bluegreen/internal/control/fleet"
+	"github.com/bluegreen-go/bluegreen/internal/control/status"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
 	"github.com/bluegreen-go/bluegreen/job"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -26,7 +27,7 @@ type runTracker struct {
 
 // pendingShards returns the shards that have not run yet. left contains the shards that will not run,
 // because their job skips triggers during a run.
-func (w *runTracker) pendingShards(s *jobStatus) (holds []store.Blocker, left []string) {
+func (w *runTracker) pendingShards(s *jobStatus) (holds []fleet.Blocker, left []string) {
 	if len(s.Items) != len(w.previousRunTokens) { // the first check, or a changed definition
 		w.previousRunTokens = make([]int64, len(s.Items))
 	}
@@ -35,12 +36,12 @@ func (w *runTracker) pendingShards(s *jobStatus) (holds []store.Blocker, left []
 		if w.lane != "" {
 			fired = it.InLane
 		}
-		hold := store.Blocker{Kind: store.Behind, Service: s.Service, Color: s.memberColor(it.Next), Detail: fmt.Sprintf("shard %d has not started", i)}
+		hold := fleet.Blocker{Kind: fleet.KindBehind, Service: s.Service, Color: s.memberColor(it.Next), Detail: fmt.Sprintf("shard %d has not started", i)}
 		switch {
-		case it.State == view.ItemUnreadable:
+		case it.State == status.ItemUnreadable:
 			hold.Detail = fmt.Sprintf("shard %d: %s", i, it.Note)
-		case it.State == view.ItemRunning && (fired.Before(w.triggerTime) || (it.Lane == "") == (w.lane == "")):
-			hold.Kind, hold.Color, hold.Host = store.Busy, s.memberColor(it.By), it.Host
+		case it.State == status.ItemRunning && (fired.Before(w.triggerTime) || (it.Lane == "") == (w.lane == "")):
+			hold.Kind, hold.Color, hold.Host = fleet.KindBusy, s.memberColor(it.By), it.Host
 			hold.Detail = fmt.Sprintf("shard %d runs on %s", i, it.Host)
 		case !fired.Before(w.triggerTime) && it.Token > w.previousRunTokens[i]:
 			continue
@@ -121,7 +122,7 @@ const (
 	pollIntervalPerShard = 5 * time.Millisecond
 )
 
-func newRunTimeoutError(e jobEditArgs, after time.Duration, blockers []string, holds []store.Blocker, cause error) error {
+func newRunTimeoutError(e jobEditArgs, after time.Duration, blockers []string, holds []fleet.Blocker, cause error) error {
 	var text strings.Builder
 	fmt.Fprintf(&text, "service %s, job %s: waited %s for the run", e.service, e.job, after.Round(time.Millisecond))
 	if cause != nil {

@@ -10,10 +10,11 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/connect"
-	"github.com/bluegreen-go/bluegreen/control/run"
-	"github.com/bluegreen-go/bluegreen/control/store"
-	"github.com/bluegreen-go/bluegreen/control/view"
-	"github.com/bluegreen-go/bluegreen/internal/pause"
+	"github.com/bluegreen-go/bluegreen/internal/control/release"
+	"github.com/bluegreen-go/bluegreen/internal/control/status"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
+	"github.com/bluegreen-go/bluegreen/internal/wait/pause"
 	"github.com/bluegreen-go/bluegreen/mq"
 )
 
@@ -35,8 +36,8 @@ func lintOrphanedGroups(ctx context.Context, s *store.Store, brokers *connect.Br
 	}
 	if err != nil {
 		return []store.Finding{{
-			Code: "abandoned-group", Severity: store.Notice, Where: "RocketMQ", Mend: "set --name-server",
-			Text: fmt.Sprintf("no process consumes in the groups %s, and their backlog is unknown: %s", strings.Join(slices.Sorted(maps.Keys(services)), ", "), view.Line(err)),
+			Code: "abandoned-group", Severity: store.SeverityNotice, Where: "RocketMQ", Mend: "set --name-server",
+			Text: fmt.Sprintf("no process consumes in the groups %s, and their backlog is unknown: %s", strings.Join(slices.Sorted(maps.Keys(services)), ", "), status.Line(err)),
 		}}
 	}
 	return found
@@ -45,7 +46,7 @@ func lintOrphanedGroups(ctx context.Context, s *store.Store, brokers *connect.Br
 // findOrphanedGroups returns the service of each base group that no process reports, if the group is migrated or
 // the last release of a channel has removed it. Other findings name what it cannot read.
 func findOrphanedGroups(ctx context.Context, s *store.Store) map[string]string {
-	doc, errDoc := s.Load(ctx, mq.DataID)
+	doc, errDoc := s.Load(ctx, catalog.Migrations)
 	history, errHistory := mq.ParseHistory(doc)
 	index, errIndex := s.Index(ctx)
 	if errors.Join(errDoc, errHistory, errIndex) != nil {
@@ -58,7 +59,7 @@ func findOrphanedGroups(ctx context.Context, s *store.Store) map[string]string {
 		}
 	}
 	for channel := range index.Channels {
-		if rec, err := run.NewRunner(s).Get(ctx, channel); err == nil {
+		if rec, err := release.NewRunner(s).Get(ctx, channel); err == nil {
 			for _, d := range rec.Facts.Differences {
 				if d.Kind == "group" && d.Change == "removed" {
 					services[d.Name] = d.Service
@@ -87,14 +88,14 @@ func lintBacklogs(ctx context.Context, services map[string]string, readBacklog f
 		pause.For(ctx, growthInterval)
 	}
 	for _, group := range slices.Sorted(maps.Keys(before)) {
-		f := store.Finding{Code: "abandoned-group", Severity: store.Notice, Where: services[group], Mend: "start its consumers, or delete the group: mqadmin deleteSubGroup -c CLUSTER -g " + group}
+		f := store.Finding{Code: "abandoned-group", Severity: store.SeverityNotice, Where: services[group], Mend: "start its consumers, or delete the group: mqadmin deleteSubGroup -c CLUSTER -g " + group}
 		switch now, err := readBacklog(ctx, group); {
 		case err != nil:
 			return nil, err
 		case now == 0:
 			continue
 		case now > before[group]:
-			f.Code, f.Severity, f.Text = "unattended-group", store.Problem, fmt.Sprintf("group %s has no members, and its backlog has grown to %d messages", group, now)
+			f.Code, f.Severity, f.Text = "unattended-group", store.SeverityProblem, fmt.Sprintf("group %s has no members, and its backlog has grown to %d messages", group, now)
 		default:
 			f.Text = fmt.Sprintf("group %s has no members, and a backlog of %d messages", group, now)
 		}

@@ -12,17 +12,19 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/input"
-	"github.com/bluegreen-go/bluegreen/control/foresight"
-	"github.com/bluegreen-go/bluegreen/control/lines"
-	"github.com/bluegreen-go/bluegreen/control/plan"
-	"github.com/bluegreen-go/bluegreen/control/store"
-	"github.com/bluegreen-go/bluegreen/control/web"
+	"github.com/bluegreen-go/bluegreen/internal/control/panel/auth"
+	"github.com/bluegreen-go/bluegreen/internal/control/plan"
+	"github.com/bluegreen-go/bluegreen/internal/control/preflight/preview"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/control/store/transition"
+	"github.com/bluegreen-go/bluegreen/internal/control/versionset"
+	"github.com/bluegreen-go/bluegreen/internal/crossings"
 	"github.com/bluegreen-go/bluegreen/internal/input/fields"
 	"github.com/bluegreen-go/bluegreen/internal/input/ids"
 	"github.com/bluegreen-go/bluegreen/internal/input/text"
+	"github.com/bluegreen-go/bluegreen/internal/rules/condition"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/sdk/line"
-	"github.com/bluegreen-go/bluegreen/tracing/crossings"
 )
 
 // fileKind is a kind of file that the commands can read.
@@ -35,9 +37,9 @@ type fileKind struct {
 // yamlFileKinds lists the kinds of YAML files. If two fit a file equally well, the first one is used.
 var yamlFileKinds = []fileKind{
 	{"a release's plan", reflect.TypeFor[plan.Plan](), lintPlan},
-	{"gray rules", reflect.TypeFor[store.Gray](), lintGrayRules},
+	{"gray rules", reflect.TypeFor[transition.Gray](), lintGrayRules},
 	{"conditions of a lane", reflect.TypeFor[struct {
-		When []sdk.Condition `yaml:"when"`
+		When []condition.Condition `yaml:"when"`
 	}](), lintWithParser(func(t string) error { _, err := store.ParseConditions(t); return err })},
 	{"a channel's document", reflect.TypeFor[sdk.Channel](), func(_, t string) ([]store.Finding, error) { return store.LintDocument(t), nil }},
 	{"the index of channels", reflect.TypeFor[sdk.Index](), lintWithParser(func(t string) error { _, err := sdk.ParseIndexStrict(t); return err })},
@@ -46,9 +48,9 @@ var yamlFileKinds = []fileKind{
 
 // The kinds of other files.
 var (
-	tokenFileKind   = fileKind{name: "tokens of the panel", lint: lintWithParser(func(t string) error { _, err := web.ParseTokens(t); return err })}
+	tokenFileKind   = fileKind{name: "tokens of the panel", lint: lintWithParser(func(t string) error { _, err := auth.ParseTokens(t); return err })}
 	traceFileKind   = fileKind{name: "recorded traces", lint: lintWithParser(func(t string) error { return crossings.Read(strings.NewReader(t), func(crossings.Span) {}) })}
-	trafficFileKind = fileKind{name: "recorded requests", lint: lintWithParser(func(t string) error { _, err := foresight.ReadTraffic(strings.NewReader(t)); return err })}
+	trafficFileKind = fileKind{name: "recorded requests", lint: lintWithParser(func(t string) error { _, err := preview.ReadTraffic(strings.NewReader(t)); return err })}
 	idFileKind      = fileKind{name: "a list of ids", lint: lintIDs}
 )
 
@@ -147,14 +149,14 @@ func lintFile(name string) (kind string, found []store.Finding, err error) {
 		return idFileKind.name, found, err
 	}
 	if err != nil {
-		return "", []store.Finding{{Severity: store.Problem, Where: name, Text: err.Error()}}, nil
+		return "", []store.Finding{{Severity: store.SeverityProblem, Where: name, Text: err.Error()}}, nil
 	}
 	k, err := detectFileKind(content)
 	if err != nil {
-		return "", []store.Finding{{Severity: store.Problem, Where: name, Text: err.Error()}}, nil
+		return "", []store.Finding{{Severity: store.SeverityProblem, Where: name, Text: err.Error()}}, nil
 	}
 	for _, doubt := range fields.Doubts(content) {
-		found = append(found, store.Finding{Severity: store.Notice, Where: name, Text: doubt.Error()})
+		found = append(found, store.Finding{Severity: store.SeverityNotice, Where: name, Text: doubt.Error()})
 	}
 	more, err := k.lint(name, content)
 	return k.name, append(found, more...), err
@@ -165,7 +167,7 @@ func lintWithParser(parse func(string) error) func(name, content string) ([]stor
 	return func(name, content string) (found []store.Finding, _ error) {
 		if err := parse(content); err != nil {
 			for l := range strings.Lines(err.Error()) {
-				found = append(found, store.Finding{Severity: store.Problem, Where: name, Text: strings.TrimSpace(l)})
+				found = append(found, store.Finding{Severity: store.SeverityProblem, Where: name, Text: strings.TrimSpace(l)})
 			}
 		}
 		return found, nil
@@ -175,10 +177,10 @@ func lintWithParser(parse func(string) error) func(name, content string) ([]stor
 func lintIDs(name, content string) (found []store.Finding, _ error) {
 	l, err := ids.Read([]byte(content), ids.Selection{})
 	if err != nil {
-		return []store.Finding{{Severity: store.Problem, Where: name, Text: err.Error()}}, nil //nolint:nilerr // the error is the finding
+		return []store.Finding{{Severity: store.SeverityProblem, Where: name, Text: err.Error()}}, nil //nolint:nilerr // the error is the finding
 	}
 	for _, warning := range l.Warnings {
-		found = append(found, store.Finding{Severity: store.Notice, Where: name, Text: warning})
+		found = append(found, store.Finding{Severity: store.SeverityNotice, Where: name, Text: warning})
 	}
 	return found, nil
 }
@@ -186,10 +188,10 @@ func lintIDs(name, content string) (found []store.Finding, _ error) {
 // lintGrayRules also accepts the gray rules of lines of version sets, which differ only in the result of
 // a rule.
 func lintGrayRules(name, content string) ([]store.Finding, error) {
-	if _, err := lines.ParseGray(content); err == nil {
+	if _, err := versionset.ParseGray(content); err == nil {
 		return nil, nil
 	}
-	return lintWithParser(func(t string) error { _, err := store.ParseGray(t); return err })(name, content)
+	return lintWithParser(func(t string) error { _, err := transition.ParseGray(t); return err })(name, content)
 }
 
 func lintPlan(name, content string) ([]store.Finding, error) {
@@ -207,14 +209,14 @@ func lintPlan(name, content string) ([]store.Finding, error) {
 		if s.Stage != "" {
 			where += ", stage " + s.Stage
 		}
-		f, err := foresight.Look(s.Plan, foresight.Estate{Jitter: sdk.DefaultJitter, Now: time.Now()})
+		f, err := preview.Look(s.Plan, preview.Estate{Jitter: sdk.DefaultJitter, Now: time.Now()})
 		if err != nil {
 			return nil, err
 		}
 		for _, r := range f.Risks {
 			fix, code := r.Mend, r.Code
 			r.Mend, r.Code = "", ""
-			found = append(found, store.Finding{Severity: store.Notice, Where: where, Text: r.String(), Mend: fix, Code: code})
+			found = append(found, store.Finding{Severity: store.SeverityNotice, Where: where, Text: r.String(), Mend: fix, Code: code})
 		}
 	}
 	return found, nil

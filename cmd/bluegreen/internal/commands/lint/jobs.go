@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/jobstatus"
-	"github.com/bluegreen-go/bluegreen/control/store"
-	"github.com/bluegreen-go/bluegreen/control/view"
+	"github.com/bluegreen-go/bluegreen/internal/control/status"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
 	"github.com/bluegreen-go/bluegreen/job"
 )
 
@@ -42,7 +42,7 @@ func lintJobClaims(ctx context.Context, c jobstatus.Coordinator) (found []store.
 			found = append(found, judgeOverdue(o, time.Now())...)
 			if text := jobstatus.DescribeCut(o); text != "" {
 				found = append(found, store.Finding{
-					Code: "cut-job", Severity: store.Notice, Where: "job " + service + " " + name, Text: text, Mend: "to repeat it, run bluegreen job run " + service + " " + name,
+					Code: "cut-job", Severity: store.SeverityNotice, Where: "job " + service + " " + name, Text: text, Mend: "to repeat it, run bluegreen job run " + service + " " + name,
 				})
 			}
 		}
@@ -57,16 +57,16 @@ func judgeOverdue(o *job.Overview, now time.Time) []store.Finding {
 		return nil
 	}
 	name := o.Agreement.Service + " " + o.Agreement.Job
-	f := store.Finding{Code: "slow-job", Severity: store.Notice, Where: "job " + name, Text: "overdue: " + overdue.String(), Mend: "run bluegreen job status " + name}
+	f := store.Finding{Code: "slow-job", Severity: store.SeverityNotice, Where: "job " + name, Text: "overdue: " + overdue.String(), Mend: "run bluegreen job status " + name}
 	if !overdue.IsRunning {
-		f.Code, f.Severity = "overdue-job", store.Problem
+		f.Code, f.Severity = "overdue-job", store.SeverityProblem
 		f.Mend += ", and read the logs of its processes; Nacos may refuse their login"
 	}
 	return []store.Finding{f}
 }
 
 func uncheckedJobs(err error) []store.Finding {
-	return []store.Finding{{Code: "unread-document", Severity: store.Notice, Where: "jobs", Text: "not checked: " + view.Line(err)}}
+	return []store.Finding{{Code: "unread-document", Severity: store.SeverityNotice, Where: "jobs", Text: "not checked: " + status.Line(err)}}
 }
 
 // historyRowsPerDay returns the writes of the next 24 hours: two for each run of a shard, and as many
@@ -99,7 +99,7 @@ func judgeHistory(costs []jobCost) []store.Finding {
 		return nil
 	}
 	return []store.Finding{{
-		Code: "job-history", Severity: store.Notice, Where: "jobs",
+		Code: "job-history", Severity: store.SeverityNotice, Where: "jobs",
 		Text: fmt.Sprintf("jobs add %d rows a day to the history of Nacos (%s); Nacos deletes at most %d for all its users, and above that the table grows without end",
 			total, strings.Join(named, ", "), cleanedRowsPerDay),
 		Mend: "use fewer shards, a longer interval or job.WithoutClaims, or delete the old rows of the jobs' group from his_config_info by a timer",

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
 	"github.com/bluegreen-go/bluegreen/job"
 )
 
@@ -44,7 +44,7 @@ func TestHistoryWarningAddsUpAllJobs(t *testing.T) {
 
 func TestOverdueJobIsAProblemUnlessItStillRuns(t *testing.T) {
 	lastRun := time.Unix(6000, 0)
-	for isRunning, want := range map[bool]store.Severity{false: store.Problem, true: store.Notice} {
+	for isRunning, want := range map[bool]store.Severity{false: store.SeverityProblem, true: store.SeverityNotice} {
 		o := &job.Overview{
 			Agreement: &job.Agreement{Service: "order", Job: "bill", Definition: job.Definition{Schedule: "every 5s"}, Owners: []string{"a"}},
 			Items:     []job.ItemStatus{{Claim: job.Claim{Token: lastRun.UnixMilli(), Fire: lastRun, Running: isRunning, Beat: 6}}},

@@ -15,10 +15,11 @@ import (
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/printer"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/session"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/usage"
-	"github.com/bluegreen-go/bluegreen/control/lines"
-	"github.com/bluegreen-go/bluegreen/control/run"
-	"github.com/bluegreen-go/bluegreen/control/store"
-	"github.com/bluegreen-go/bluegreen/control/view"
+	"github.com/bluegreen-go/bluegreen/internal/control/release"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
+	"github.com/bluegreen-go/bluegreen/internal/control/status"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/control/versionset"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -68,7 +69,7 @@ recorded requests.`,
 				client.WarnIfNoProcess(cmd.Context(), s)
 				reports, _ := conn.Backend.Agents(cmd.Context()) // Lint reports the error
 				if origins := s.Coverage(cmd.Context(), &sdk.Channel{}, reports).Origins; !origins.IsZero() && !g.Out.IsStructured() {
-					g.Out.Logf("%s\n", view.OneLine(origins.String()))
+					g.Out.Logf("%s\n", status.OneLine(origins.String()))
 				}
 				found, err := lintNacos(cmd.Context(), s.With(brokers.ConsumersWithoutSDKOptions()...), reports)
 				if err != nil {
@@ -99,7 +100,7 @@ func lintNacos(ctx context.Context, s *store.Store, reports []sdk.Report) ([]sto
 	if err != nil {
 		return nil, err
 	}
-	versions, err := lines.New(s).Lint(ctx)
+	versions, err := versionset.New(s).Lint(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -117,17 +118,17 @@ func lintJobs(ctx context.Context, client *session.Client, conn *connect.Connect
 
 // lintReleases returns a finding for each release that no process runs.
 func lintReleases(ctx context.Context, s *store.Store, channels []string) (found []store.Finding, err error) {
-	r := run.NewRunner(s)
+	r := release.NewRunner(s)
 	for _, channel := range channels {
 		rec, err := r.Get(ctx, channel)
 		switch {
-		case errors.Is(err, run.ErrNoRelease):
+		case errors.Is(err, record.ErrNoRelease):
 			continue
 		case err == nil:
 			err = r.Attended(ctx, rec)
 		}
 		if err != nil {
-			found = append(found, store.Finding{Code: "no-runner", Severity: store.Problem, Where: "channel " + channel, Text: view.Line(err)})
+			found = append(found, store.Finding{Code: "no-runner", Severity: store.SeverityProblem, Where: "channel " + channel, Text: status.Line(err)})
 		}
 	}
 	return found, ctx.Err()
@@ -136,7 +137,7 @@ func lintReleases(ctx context.Context, s *store.Store, channels []string) (found
 func printFindings(out *printer.Printer, found []store.Finding) error {
 	bad := 0
 	for _, f := range found {
-		if f.Severity == store.Problem {
+		if f.Severity == store.SeverityProblem {
 			bad++
 		}
 		if !out.IsStructured() {

@@ -5,23 +5,24 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/rocketmq/handover"
 	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/mq"
-	"github.com/bluegreen-go/bluegreen/mq/handover"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 // lintMessages checks the history of consumer group migrations.
 func lintMessages(ctx context.Context, s *store.Store) ([]store.Finding, error) {
-	doc, err := s.Load(ctx, mq.DataID)
+	doc, err := s.Load(ctx, catalog.Migrations)
 	if err != nil {
 		return nil, err
 	}
 	history, err := mq.ParseHistory(doc)
 	if err != nil {
 		return []store.Finding{{
-			Code: "invalid-document", Severity: store.Problem, Where: mq.DataID, Text: err.Error() + ": processes keep the last valid document",
+			Code: "invalid-document", Severity: store.SeverityProblem, Where: catalog.Migrations, Text: err.Error() + ": processes keep the last valid document",
 			Mend: "restore the last valid version of the document from the Nacos configuration history",
 		}}, nil
 	}
@@ -43,7 +44,7 @@ func lintGroupNames(h *mq.History, agents []sdk.Report) (found []store.Finding) 
 	check := func(service, group, fix string) {
 		if err := remoting.CheckGroupName(group); err != nil && !seen[group] {
 			seen[group] = true
-			found = append(found, store.Finding{Code: "long-group-name", Severity: store.Problem, Where: service, Text: "RocketMQ cannot retry the failed messages of this service: " + err.Error(), Mend: fix})
+			found = append(found, store.Finding{Code: "long-group-name", Severity: store.SeverityProblem, Where: service, Text: "RocketMQ cannot retry the failed messages of this service: " + err.Error(), Mend: fix})
 		}
 	}
 	for _, r := range agents {
@@ -70,7 +71,7 @@ func lintInconsistentSubscriptions(rules *sdk.Rules, agents []sdk.Report) (found
 	for _, ch := range rules.Channels() {
 		for _, u := range handover.FindUneven(agents, ch.Services) {
 			found = append(found, store.Finding{
-				Code: "uneven-topic", Severity: store.Notice, Where: u.Service, Text: u.String(), Mend: "stop the processes with the old code, or use a separate consumer group for the topic",
+				Code: "uneven-topic", Severity: store.SeverityNotice, Where: u.Service, Text: u.String(), Mend: "stop the processes with the old code, or use a separate consumer group for the topic",
 			})
 		}
 	}
@@ -82,11 +83,11 @@ func lintInconsistentSubscriptions(rules *sdk.Rules, agents []sdk.Report) (found
 func lintLaneSubscriptions(h *mq.History, rules *sdk.Rules, agents []sdk.Report) (found []store.Finding) {
 	all, err := handover.Unserved(rules, agents, h)
 	if err != nil {
-		return []store.Finding{{Code: "lane-messages", Severity: store.Problem, Where: "lanes", Text: err.Error()}}
+		return []store.Finding{{Code: "lane-messages", Severity: store.SeverityProblem, Where: "lanes", Text: err.Error()}}
 	}
 	for _, e := range all {
 		found = append(found, store.Finding{
-			Code: "lane-messages", Severity: store.Problem, Where: e.Service, Text: fmt.Sprintf("messages of subscription %s in lane %s are not delivered to the lane", e.Subscription, e.Lane), Mend: "bluegreen mq lanes",
+			Code: "lane-messages", Severity: store.SeverityProblem, Where: e.Service, Text: fmt.Sprintf("messages of subscription %s in lane %s are not delivered to the lane", e.Subscription, e.Lane), Mend: "bluegreen mq lanes",
 		})
 	}
 	return found
@@ -97,7 +98,7 @@ func lintLaneSubscriptions(h *mq.History, rules *sdk.Rules, agents []sdk.Report)
 func lintMessageChannels(h *mq.History, rules *sdk.Rules, agents []sdk.Report) (found []store.Finding) {
 	for _, m := range handover.FindMisplaced(rules, agents, h) {
 		f := store.Finding{
-			Code: "misplaced-messages", Severity: store.Problem, Where: m.Service,
+			Code: "misplaced-messages", Severity: store.SeverityProblem, Where: m.Service,
 			Text: fmt.Sprintf("the service's messages are routed by the colours of channel %s, but the service is not in that channel", m.Channel),
 			Mend: "bluegreen mq retire " + m.Channel + " --consumer-group " + m.Group,
 		}
@@ -105,7 +106,7 @@ func lintMessageChannels(h *mq.History, rules *sdk.Rules, agents []sdk.Report) (
 		case m.NewChannel != "":
 			f.Mend = "bluegreen mq rekey " + m.NewChannel + " --service " + m.Service
 		case !m.HasProcesses:
-			f.Code, f.Severity, f.Text = "abandoned-group", store.Notice, fmt.Sprintf("subscription %s is still migrated, but no process consumes it", m.Subscription)
+			f.Code, f.Severity, f.Text = "abandoned-group", store.SeverityNotice, fmt.Sprintf("subscription %s is still migrated, but no process consumes it", m.Subscription)
 			f.Mend = "if no consumer will return, run: " + f.Mend + " --discard-backlog"
 		}
 		if !slices.Contains(found, f) {

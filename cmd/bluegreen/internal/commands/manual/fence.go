@@ -13,10 +13,11 @@ import (
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/exit"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/session"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/usage"
-	"github.com/bluegreen-go/bluegreen/control/run"
-	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/control/release"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
 	"github.com/bluegreen-go/bluegreen/internal/input/value"
-	"github.com/bluegreen-go/bluegreen/internal/pause"
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
+	"github.com/bluegreen-go/bluegreen/internal/wait/pause"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -56,7 +57,7 @@ func checkFence(ctx context.Context, s *store.Store, channel string) error {
 	if err != nil {
 		return exit.Usagef("%s: %q is not a whole number", envFence, text)
 	}
-	rec, err := run.NewRunner(s).Get(ctx, channel)
+	rec, err := release.NewRunner(s).Get(ctx, channel)
 	if err != nil || rec.Revision == fence {
 		return err
 	}
@@ -73,7 +74,7 @@ const firstReadLimit = time.Minute
 func withDeploymentStore(ctx context.Context, client *session.Client, f func(*store.Store) error) error {
 	return client.WithStore(ctx, func(s *store.Store, _ *connect.Connection) error {
 		for deadline := time.Now().Add(firstReadLimit); value.Getenv(envFence) != ""; {
-			_, err := s.Load(ctx, sdk.IndexDataID)
+			_, err := s.Load(ctx, catalog.Index)
 			if err == nil {
 				break
 			}

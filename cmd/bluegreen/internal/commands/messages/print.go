@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/printer"
+	"github.com/bluegreen-go/bluegreen/internal/rocketmq/handover"
 	"github.com/bluegreen-go/bluegreen/mq"
-	"github.com/bluegreen-go/bluegreen/mq/handover"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 

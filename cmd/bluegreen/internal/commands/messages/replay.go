@@ -16,11 +16,12 @@ import (
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/printer"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/session"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/usage"
-	"github.com/bluegreen-go/bluegreen/control/run"
-	"github.com/bluegreen-go/bluegreen/control/store"
-	"github.com/bluegreen-go/bluegreen/control/view"
+	"github.com/bluegreen-go/bluegreen/internal/control/release"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
 	"github.com/bluegreen-go/bluegreen/internal/input/value"
-	"github.com/bluegreen-go/bluegreen/mq/handover"
+	"github.com/bluegreen-go/bluegreen/internal/message"
+	"github.com/bluegreen-go/bluegreen/internal/rocketmq/handover"
 )
 
 const replayHelp = `This command counts the messages that the brokers stored in a span of time, and that the
@@ -75,8 +76,8 @@ func newReplayCommand(g *session.Globals) *cobra.Command {
 func (a *replayArgs) readSpan(ctx context.Context, s *store.Store, now time.Time) (span handover.Span, err error) {
 	span = handover.Span{Until: now, IsDeadLetters: a.isDeadLetters}
 	if a.since == "" {
-		rec, err := run.NewRunner(s).Get(ctx, a.target.Channel)
-		if errors.Is(err, run.ErrNoRelease) {
+		rec, err := release.NewRunner(s).Get(ctx, a.target.Channel)
+		if errors.Is(err, record.ErrNoRelease) {
 			return span, exit.Usagef("--since is missing, and channel %s has had no release with a plan", a.target.Channel)
 		} else if err != nil {
 			return span, err
@@ -86,7 +87,7 @@ func (a *replayArgs) readSpan(ctx context.Context, s *store.Store, now time.Time
 		}
 	}
 	if err = cmp.Or(parseTimeFlag("since", a.since, now, &span.Since), parseTimeFlag("until", a.until, now, &span.Until)); err == nil && !span.Since.Before(span.Until) {
-		err = exit.Usagef("the span begins at %s and ends at %s; --since must be before --until", view.Stamp(span.Since), view.Stamp(span.Until))
+		err = exit.Usagef("the span begins at %s and ends at %s; --since must be before --until", message.Stamp(span.Since), message.Stamp(span.Until))
 	}
 	return span, err
 }
@@ -120,11 +121,11 @@ func (a *replayArgs) replay(ctx context.Context, out *printer.Printer, h *handov
 		rows, total = append(rows, []string{r.Service, r.Group, r.Topic, strconv.Itoa(r.Messages), printer.DashIfEmpty(r.Omitted)}), total+r.Messages
 	}
 	if !out.IsStructured() {
-		out.Printf("from %s to %s\n", view.Stamp(span.Since), view.Stamp(span.Until))
+		out.Printf("from %s to %s\n", message.Stamp(span.Since), message.Stamp(span.Until))
 		printer.WriteTable(out.Stdout, rows)
 	}
 	if !span.IsDeadLetters {
-		out.Logf("left out: messages that were stored before %s, even if they were consumed later; if the groups had a backlog then, set an earlier --since\n", view.Stamp(span.Since))
+		out.Logf("left out: messages that were stored before %s, even if they were consumed later; if the groups had a backlog then, set an earlier --since\n", message.Stamp(span.Since))
 	}
 	for i := 0; i < len(all) && a.isConfirmed; i++ {
 		if err := h.Replay(ctx, &all[i]); err != nil {

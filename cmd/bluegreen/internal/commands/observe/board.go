@@ -8,11 +8,13 @@ import (
 	"strings"
 
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/printer"
-	"github.com/bluegreen-go/bluegreen/control/gate"
-	"github.com/bluegreen-go/bluegreen/control/run"
-	"github.com/bluegreen-go/bluegreen/control/store"
-	"github.com/bluegreen-go/bluegreen/control/timeline"
-	"github.com/bluegreen-go/bluegreen/control/view"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
+	"github.com/bluegreen-go/bluegreen/internal/control/response/ramp"
+	"github.com/bluegreen-go/bluegreen/internal/control/status"
+	"github.com/bluegreen-go/bluegreen/internal/control/status/timeline"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/control/verdict"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -20,17 +22,17 @@ import (
 const maxShownEvents, maxShownSteps = 5, 5
 
 // summarizeBoard returns the board in one line, without values that change with time alone.
-func summarizeBoard(b *view.Board) string {
+func summarizeBoard(b *status.Board) string {
 	ch := b.Channel
 	parts := []string{fmt.Sprintf("%s: %s, revision %d", ch.Name, ch.State, ch.Revision)}
 	if ch.IsActive() {
-		parts = append(parts, fmt.Sprintf("blue %s %s, green %s %s", view.Percent(ch.Share, sdk.Blue), ch.Stage.Blue, view.Percent(ch.Share, sdk.Green), ch.Stage.Green))
+		parts = append(parts, fmt.Sprintf("blue %s %s, green %s %s", ramp.Percent(ch.Share, sdk.Blue), ch.Stage.Blue, ramp.Percent(ch.Share, sdk.Green), ch.Stage.Green))
 	}
 	parts = append(parts, fmt.Sprintf("converged %d of %d", b.Converged, b.Expected()))
 	if b.Timeline != nil {
 		parts = append(parts, summarizeRelease(b)...)
 	}
-	if b.Health != nil && b.Health.State == gate.Healthy {
+	if b.Health != nil && b.Health.State == verdict.Healthy {
 		parts = append(parts, "health: healthy "+b.Health.Scope())
 	} else if b.Health != nil {
 		parts = append(parts, "health: "+strings.ReplaceAll(string(b.Health.State), "-", " "))
@@ -45,12 +47,12 @@ func summarizeBoard(b *view.Board) string {
 }
 
 // summarizeRelease returns the parts of that line for the release.
-func summarizeRelease(b *view.Board) []string {
+func summarizeRelease(b *status.Board) []string {
 	t := b.Timeline
 	parts := []string{strings.TrimSuffix(fmt.Sprintf("%s is %s, %s", b.Release.Release(), t.State, t.Position()), ", ")}
 	add := func(label, text string) {
 		if text != "" {
-			parts = append(parts, label+" "+view.OneLine(text))
+			parts = append(parts, label+" "+status.OneLine(text))
 		}
 	}
 	add("because", t.Reason)
@@ -64,8 +66,8 @@ func summarizeRelease(b *view.Board) []string {
 }
 
 // writeBoard writes the board as text, with trouble first. During a release, it leaves out what is well unless isVerbose is set.
-func writeBoard(out io.Writer, b *view.Board, isVerbose bool) {
-	if run.IsByHand(b.Release, b.Channel) {
+func writeBoard(out io.Writer, b *status.Board, isVerbose bool) {
+	if record.IsByHand(b.Release, b.Channel) {
 		writeManualRelease(out, b)
 	} else if b.Timeline != nil {
 		writeRelease(out, b, isVerbose)
@@ -74,14 +76,14 @@ func writeBoard(out io.Writer, b *view.Board, isVerbose bool) {
 	writeChannelStatus(out, b.Status, isRunning && !isVerbose)
 	if m := b.Measured; m != nil && b.Channel.IsActive() {
 		fmt.Fprintf(out, "\nblue: wanted %s, measured %s of %d requests per minute that the SDK has routed at revision %d; calls from clients without it are not included\n",
-			view.Percent(b.Channel.Share, sdk.Blue), view.Percent(sdk.PerColor[int]{Blue: int(m.Blue), Green: int(m.Green)}, sdk.Blue), m.Blue+m.Green, b.Channel.Revision)
+			ramp.Percent(b.Channel.Share, sdk.Blue), ramp.Percent(sdk.PerColor[int]{Blue: int(m.Blue), Green: int(m.Green)}, sdk.Blue), m.Blue+m.Green, b.Channel.Revision)
 	}
 	if b.Timeline != nil {
 		writeEvents(out, b.Timeline)
 	}
 }
 
-func writeManualRelease(out io.Writer, b *view.Board) {
+func writeManualRelease(out io.Writer, b *status.Board) {
 	if b.Health != nil {
 		printer.WriteFact(out, "health", b.Health.String())
 		printer.WriteFurtherFindings(out, b.Health)
@@ -90,7 +92,7 @@ func writeManualRelease(out io.Writer, b *view.Board) {
 	printer.WriteFact(out, "possible commands", printer.FormatCommandList(b.Legal()))
 }
 
-func writeRelease(out io.Writer, b *view.Board, isVerbose bool) {
+func writeRelease(out io.Writer, b *status.Board, isVerbose bool) {
 	printer.WriteSummary(out, b, isVerbose)
 	isRunning := !b.Release.State.Over()
 	if isRunning {
@@ -133,7 +135,7 @@ func writeChannelStatus(out io.Writer, st *store.Status, isShort bool) {
 		{"State:", fmt.Sprintf("%s, revision %d", ch.State, ch.Revision)},
 	}
 	if ch.Publish.By != "" {
-		rows = append(rows, []string{"Published:", fmt.Sprintf("%s by %s: %s", view.Stamp(ch.Publish.At), ch.Publish.By, describePublish(ch))})
+		rows = append(rows, []string{"Published:", fmt.Sprintf("%s by %s: %s", message.Stamp(ch.Publish.At), ch.Publish.By, describePublish(ch))})
 	}
 	if ch.Release.ID != "" || ch.Release.Stable != sdk.Neutral {
 		rows = append(rows, []string{"Release:", strings.TrimSpace(ch.Release.ID + " stable " + ch.Release.Stable.String())})
@@ -142,7 +144,7 @@ func writeChannelStatus(out io.Writer, st *store.Status, isShort bool) {
 	if ch.IsActive() {
 		rows = append(rows, []string{"When empty:", string(ch.WhenEmpty)})
 	}
-	rows = append(rows, []string{"Converged:", fmt.Sprintf("%d of %s", st.Converged, view.Count(st.Expected()))})
+	rows = append(rows, []string{"Converged:", fmt.Sprintf("%d of %s", st.Converged, status.Count(st.Expected()))})
 	if st.Unreadable != "" {
 		rows = append(rows, []string{"Agents:", "UNREADABLE: " + st.Unreadable})
 	}
@@ -171,7 +173,7 @@ func writeColors(out io.Writer, st *store.Status, isShort bool) {
 		}
 		share := "-"
 		if ch.IsActive() {
-			share = view.Percent(ch.Share, c)
+			share = ramp.Percent(ch.Share, c)
 		}
 		versions := summarizeVersions(st.Processes, c, isShort)
 		rows = append(rows, []string{c.String(), share, ch.StageOf(c).String(), fmt.Sprint(n), versions, fmt.Sprint(inFlight), certificateState(st, c)})
@@ -199,7 +201,7 @@ func summarizeVersions(processes []store.Process, color sdk.Color, isShort bool)
 	case len(versions) > 2:
 		return "see below"
 	}
-	return printer.DashIfEmpty(view.Versions(processes, color))
+	return printer.DashIfEmpty(status.Versions(processes, color))
 }
 
 func certificateState(st *store.Status, color sdk.Color) string {
@@ -246,10 +248,10 @@ func writeProcesses(out io.Writer, st *store.Status, isShort bool) {
 		printer.WriteTable(out, rows)
 	}
 	if hidden := len(st.Processes) + 1 - len(rows); hidden > 0 {
-		fmt.Fprintf(out, "%s without a problem; --verbose lists them\n", view.Count(hidden))
+		fmt.Fprintf(out, "%s without a problem; --verbose lists them\n", status.Count(hidden))
 	}
 	if st.Others > 0 {
-		fmt.Fprintf(out, "and %s outside the channel\n", view.Count(st.Others))
+		fmt.Fprintf(out, "and %s outside the channel\n", status.Count(st.Others))
 	}
 }
 

@@ -16,15 +16,15 @@ import (
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/session"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/usage"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/sources"
-	"github.com/bluegreen-go/bluegreen/control/store"
-	"github.com/bluegreen-go/bluegreen/control/view"
+	"github.com/bluegreen-go/bluegreen/internal/control/status"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
 func newExplainCommand(g *session.Globals) *cobra.Command {
 	client := g.NewClient()
-	var q view.Question
+	var q status.Question
 	var seed uint32
 	var given []string
 	var at string
@@ -56,7 +56,7 @@ bluegreen explain --from gateway --to order --text "#4711~checkout:b:17"`,
 			return client.WithStore(cmd.Context(), func(s *store.Store, c *connect.Connection) error {
 				q.Seed, q.Lane = sdk.Seed(seed), cmp.Or(q.Lane, tracing.LaneOf(q.Text))
 				all, err := sources.Explainer(s, c.Instances).Explain(cmd.Context(), q)
-				if errors.Is(err, view.ErrCarried) {
+				if errors.Is(err, status.ErrCarried) {
 					return exit.Usagef("--text: %w", err)
 				}
 				if err != nil {
@@ -88,7 +88,7 @@ bluegreen explain --from gateway --to order --text "#4711~checkout:b:17"`,
 
 // formatExplanation returns an explanation as text. If later is set, it omits the parts that are the
 // same for the whole list.
-func formatExplanation(e *view.Explanation, later bool) string {
+func formatExplanation(e *status.Explanation, later bool) string {
 	var b strings.Builder
 	if later {
 		b.WriteByte('\n')
@@ -120,7 +120,7 @@ func formatExplanation(e *view.Explanation, later bool) string {
 	return b.String()
 }
 
-func formatCarriedDecisions(e *view.Explanation) string {
+func formatCarriedDecisions(e *status.Explanation) string {
 	if len(e.Carried) == 0 {
 		return "none"
 	}
@@ -135,7 +135,7 @@ func formatCarriedDecisions(e *view.Explanation) string {
 	return strings.Join(parts, ", ") + " (" + e.CarriedBy + ")"
 }
 
-func formatCalledService(e *view.Explanation) string {
+func formatCalledService(e *status.Explanation) string {
 	for _, ch := range e.Active {
 		if ch.Has(e.Service) {
 			return e.Service + ", in active channel " + ch.Name
@@ -144,13 +144,13 @@ func formatCalledService(e *view.Explanation) string {
 	return e.Service + ", in no active channel"
 }
 
-func formatInstances(e *view.Explanation) string {
+func formatInstances(e *status.Explanation) string {
 	if len(e.Instances) == 0 {
 		return "no instance is registered"
 	}
 	var parts []string
 	kinds := []string{sdk.Blue.String(), sdk.Green.String(), sdk.Neutral.String()}
-	kind := func(i view.Instance) string { return cmp.Or(i.Lane, i.Color.String()) }
+	kind := func(i status.Instance) string { return cmp.Or(i.Lane, i.Color.String()) }
 	for _, i := range e.Instances {
 		if !slices.Contains(kinds, kind(i)) {
 			kinds = append(kinds, kind(i))
@@ -170,7 +170,7 @@ func formatInstances(e *view.Explanation) string {
 	return strings.Join(parts, "; ")
 }
 
-func formatActiveChannels(e *view.Explanation) string {
+func formatActiveChannels(e *status.Explanation) string {
 	var parts []string
 	for _, ch := range e.Active {
 		parts = append(parts, printer.ChannelSummary(ch))
@@ -182,7 +182,7 @@ func formatActiveChannels(e *view.Explanation) string {
 }
 
 // formatLaneDecision describes the decision for a request in a lane.
-func formatLaneDecision(e *view.Explanation) string {
+func formatLaneDecision(e *status.Explanation) string {
 	text := "instances of lane " + e.Lane.Serving
 	if e.Lane.Serving == "" {
 		text = "the baseline: " + formatDecision(e)
@@ -193,7 +193,7 @@ func formatLaneDecision(e *view.Explanation) string {
 	return text
 }
 
-func formatDecision(e *view.Explanation) string {
+func formatDecision(e *status.Explanation) string {
 	d := e.Decision
 	switch {
 	case d.Channel == "":

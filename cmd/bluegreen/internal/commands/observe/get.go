@@ -14,8 +14,9 @@ import (
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/printer"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/session"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/usage"
-	"github.com/bluegreen-go/bluegreen/control/store"
-	"github.com/bluegreen-go/bluegreen/control/view"
+	"github.com/bluegreen-go/bluegreen/internal/control/status"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 )
 
 func newGetCommand(g *session.Globals) *cobra.Command {
@@ -42,7 +43,7 @@ runs until it is interrupted.`,
 				return client.WithStore(cmd.Context(), func(s *store.Store, _ *connect.Connection) error { return g.Out.PrintChannels(cmd.Context(), s) })
 			}
 			return client.WithStore(cmd.Context(), func(s *store.Store, _ *connect.Connection) error {
-				w := &channelWatcher{client: client, Watcher: view.NewWatcher(s, args[0]), isVerbose: isVerbose}
+				w := &channelWatcher{client: client, Watcher: status.NewWatcher(s, args[0]), isVerbose: isVerbose}
 				if watch {
 					return w.watch(cmd.Context())
 				}
@@ -68,7 +69,7 @@ runs until it is interrupted.`,
 
 // channelWatcher shows the board of one channel repeatedly.
 type channelWatcher struct {
-	*view.Watcher
+	*status.Watcher
 	client            *session.Client
 	isVerbose         bool
 	sawRunningRelease bool // the watcher has seen a release that was not over
@@ -111,12 +112,12 @@ func (w *channelWatcher) watch(ctx context.Context) error {
 }
 
 // displayFunc shows a board, or the error if the board could not be read.
-type displayFunc func(b *view.Board, err error) error
+type displayFunc func(b *status.Board, err error) error
 
 // newStructuredDisplay returns a display that writes one value per change and stops at an error.
 func (w *channelWatcher) newStructuredDisplay() (displayFunc, func()) {
 	last := ""
-	return func(b *view.Board, err error) error {
+	return func(b *status.Board, err error) error {
 		if err != nil {
 			return err
 		}
@@ -134,7 +135,7 @@ func (w *channelWatcher) newStructuredDisplay() (displayFunc, func()) {
 // newLogDisplay returns a display that writes one line per change, with the time.
 func (w *channelWatcher) newLogDisplay() (displayFunc, func()) {
 	last := ""
-	return func(b *view.Board, err error) error {
+	return func(b *status.Board, err error) error {
 		text := ""
 		if err != nil {
 			text = "error: " + err.Error() // the error may be temporary
@@ -142,7 +143,7 @@ func (w *channelWatcher) newLogDisplay() (displayFunc, func()) {
 			text = summarizeBoard(b)
 		}
 		if text != last {
-			w.client.Out.Printf("%s  %s\n", view.Stamp(time.Now()), text)
+			w.client.Out.Printf("%s  %s\n", message.Stamp(time.Now()), text)
 			last = text
 		}
 		return nil
@@ -160,7 +161,7 @@ const (
 func (w *channelWatcher) newTerminalDisplay() (displayFunc, func()) {
 	last := ""
 	w.client.Out.Printf("%s%s", hideCursor, clearScreen)
-	return func(b *view.Board, err error) error {
+	return func(b *status.Board, err error) error {
 		var text bytes.Buffer
 		if err != nil {
 			fmt.Fprintln(&text, "error:", err)

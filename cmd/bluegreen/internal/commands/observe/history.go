@@ -11,9 +11,12 @@ import (
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/printer"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/session"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/usage"
-	"github.com/bluegreen-go/bluegreen/control/run"
-	"github.com/bluegreen-go/bluegreen/control/store"
-	"github.com/bluegreen-go/bluegreen/control/view"
+	"github.com/bluegreen-go/bluegreen/internal/control/release"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
+	"github.com/bluegreen-go/bluegreen/internal/control/status"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/control/store/documents"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 )
 
 func newHistoryCommand(g *session.Globals) *cobra.Command {
@@ -29,7 +32,7 @@ one; --revision selects one document.`,
 		Args:    usage.ExactArgs("CHANNEL"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return client.WithStore(cmd.Context(), func(s *store.Store, _ *connect.Connection) error {
-				all, err := view.History(cmd.Context(), s, args[0])
+				all, err := status.History(cmd.Context(), s, args[0])
 				if err == nil && len(all) == 0 { // a deleted channel still has a history
 					_, err = s.Document(cmd.Context(), args[0])
 				}
@@ -51,16 +54,16 @@ one; --revision selects one document.`,
 }
 
 // selectRevision returns the history entry of a revision.
-func selectRevision(channel string, all []view.Audited, revision int64) ([]view.Audited, error) {
+func selectRevision(channel string, all []status.Audited, revision int64) ([]status.Audited, error) {
 	for _, e := range all {
 		if e.Revision == revision {
-			return []view.Audited{e}, nil
+			return []status.Audited{e}, nil
 		}
 	}
-	return nil, fmt.Errorf("channel %s: revision %d is not in the history, which keeps the last %d revisions", channel, revision, store.MaxHistory)
+	return nil, fmt.Errorf("channel %s: revision %d is not in the history, which keeps the last %d revisions", channel, revision, documents.MaxHistoryEntries)
 }
 
-func printHistory(ctx context.Context, out *printer.Printer, s *store.Store, channel string, all []view.Audited, one, compare bool) error {
+func printHistory(ctx context.Context, out *printer.Printer, s *store.Store, channel string, all []status.Audited, one, compare bool) error {
 	switch {
 	case out.IsStructured():
 		if !compare {
@@ -68,10 +71,10 @@ func printHistory(ctx context.Context, out *printer.Printer, s *store.Store, cha
 				all[i].Before = ""
 			}
 		}
-		return out.Encode(append([]view.Audited{}, all...))
+		return out.Encode(append([]status.Audited{}, all...))
 	case compare:
 		for _, e := range all {
-			out.Printf("revision %d  %s  %s  %s\n%s\n", e.Revision, view.Stamp(e.At), e.By, e.Note, e.Changes())
+			out.Printf("revision %d  %s  %s  %s\n%s\n", e.Revision, message.Stamp(e.At), e.By, e.Note, e.Changes())
 		}
 		return nil
 	case one:
@@ -80,15 +83,15 @@ func printHistory(ctx context.Context, out *printer.Printer, s *store.Store, cha
 	}
 	rows := [][]string{{"REVISION", "AT", "BY", "STATE", "BLUE", "GREEN", "NOTE"}}
 	for _, e := range all {
-		row := []string{fmt.Sprint(e.Revision), view.Stamp(e.At), e.By, "?", "?", "?", e.Note}
+		row := []string{fmt.Sprint(e.Revision), message.Stamp(e.At), e.By, "?", "?", "?", e.Note}
 		if ch, err := e.Channel(); err == nil {
 			copy(row[3:6], printer.ChannelRow(ch)[2:5])
 		}
 		rows = append(rows, row)
 	}
 	printer.WriteTable(out.Stdout, rows)
-	rec, err := run.NewRunner(s).Get(ctx, channel)
-	if errors.Is(err, run.ErrNoRelease) {
+	rec, err := release.NewRunner(s).Get(ctx, channel)
+	if errors.Is(err, record.ErrNoRelease) {
 		return nil
 	}
 	if err != nil {
@@ -97,7 +100,7 @@ func printHistory(ctx context.Context, out *printer.Printer, s *store.Store, cha
 	out.Printf("\nrelease %s\n", rec.Release())
 	rows = [][]string{{"AT", "BY", "COMMAND", "AT STEP", "NEW STATUS", "WHY"}}
 	for _, c := range rec.Log {
-		rows = append(rows, []string{view.Stamp(c.At), c.By, string(c.Input), c.Step, string(c.Status), c.Why})
+		rows = append(rows, []string{message.Stamp(c.At), c.By, string(c.Input), c.Step, string(c.Status), c.Why})
 	}
 	printer.WriteTable(out.Stdout, rows)
 	return nil

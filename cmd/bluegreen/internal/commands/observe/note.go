@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/bluegreen-go/bluegreen/control/view"
+	"github.com/bluegreen-go/bluegreen/internal/control/response/ramp"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -13,7 +13,7 @@ import (
 func describePublish(ch *sdk.Channel) string {
 	note := ch.Publish.Note
 	if rest, ok := strings.CutPrefix(note, fmt.Sprintf("share %d:%d", ch.Share.Blue, ch.Share.Green)); ok {
-		return fmt.Sprintf("give blue %s and green %s%s", view.Percent(ch.Share, sdk.Blue), view.Percent(ch.Share, sdk.Green), rest)
+		return fmt.Sprintf("give blue %s and green %s%s", ramp.Percent(ch.Share, sdk.Blue), ramp.Percent(ch.Share, sdk.Green), rest)
 	}
 	if probe, ok := strings.CutPrefix(note, "probe: "); ok {
 		_, reason, _ := strings.Cut(probe, ": ")

@@ -9,9 +9,11 @@ import (
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/printer"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/session"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/usage"
-	"github.com/bluegreen-go/bluegreen/control/run"
-	"github.com/bluegreen-go/bluegreen/control/store"
-	"github.com/bluegreen-go/bluegreen/control/view"
+	"github.com/bluegreen-go/bluegreen/internal/control/release"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
+	"github.com/bluegreen-go/bluegreen/internal/control/status"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 )
 
 func newReleasesCommand(g *session.Globals) *cobra.Command {
@@ -22,7 +24,7 @@ func newReleasesCommand(g *session.Globals) *cobra.Command {
 		Args:    usage.ExactArgs("CHANNEL"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return client.WithStore(cmd.Context(), func(s *store.Store, _ *connect.Connection) error {
-				all, err := run.NewRunner(s).Releases(cmd.Context(), args[0])
+				all, err := release.NewRunner(s).Releases(cmd.Context(), args[0])
 				if err == nil && len(all) == 0 {
 					_, err = s.Document(cmd.Context(), args[0])
 				}
@@ -35,10 +37,10 @@ func newReleasesCommand(g *session.Globals) *cobra.Command {
 	}, session.ReadOnlyFlags)
 }
 
-func printReleases(out *printer.Printer, channel string, all []run.Summary) error {
+func printReleases(out *printer.Printer, channel string, all []record.Summary) error {
 	switch {
 	case out.IsStructured():
-		return out.Encode(append([]run.Summary{}, all...))
+		return out.Encode(append([]record.Summary{}, all...))
 	case len(all) == 0:
 		out.Printf("channel %s has had no release with a plan\n", channel)
 		return nil
@@ -49,7 +51,7 @@ func printReleases(out *printer.Printer, channel string, all []run.Summary) erro
 		if !s.Ended.IsZero() {
 			duration = s.Ended.Sub(s.Began).Round(time.Second).String()
 		}
-		rows = append(rows, []string{s.Release, view.ResultText(s), view.Stamp(s.Began), duration, printer.DashIfEmpty(view.OneLine(s.By)), view.OneLine(s.Why)})
+		rows = append(rows, []string{s.Release, status.ResultText(s), message.Stamp(s.Began), duration, printer.DashIfEmpty(status.OneLine(s.By)), status.OneLine(s.Why)})
 	}
 	printer.WriteTable(out.Stdout, rows)
 	return nil
@@ -68,16 +70,16 @@ URLs in the plan are reduced to their host, because they may contain secrets.`,
 		Args:    usage.RequireFirstArg("CHANNEL", 2),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return client.WithStore(cmd.Context(), func(s *store.Store, _ *connect.Connection) error {
-				rec, err := run.NewRunner(s).Find(cmd.Context(), args[0], append(args, "")[1])
+				rec, err := release.NewRunner(s).Find(cmd.Context(), args[0], append(args, "")[1])
 				if err != nil {
 					return err
 				}
-				run.NewRunner(s).ReadDeadLetters(cmd.Context(), rec)
-				earlier, err := run.NewRunner(s).EarlierAttempts(cmd.Context(), rec)
+				release.NewRunner(s).ReadDeadLetters(cmd.Context(), rec)
+				earlier, err := release.NewRunner(s).EarlierAttempts(cmd.Context(), rec)
 				if err != nil {
 					return err
 				}
-				report := view.ReadReport(cmd.Context(), s, rec)
+				report := status.ReadReport(cmd.Context(), s, rec)
 				report.AddAttempts(earlier)
 				if g.Out.IsStructured() {
 					return g.Out.Encode(report)

@@ -8,7 +8,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/input"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/session"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/usage"
-	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/control/store/transition"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -54,7 +55,7 @@ requests or because they have expired, are errors, too.`,
 			if err != nil {
 				return err
 			}
-			gray, err := store.ParseGray(text)
+			gray, err := transition.ParseGray(text)
 			if err != nil {
 				return exit.Usagef("%s: %w", args[1], err)
 			}

@@ -15,9 +15,10 @@ import (
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/printer"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/session"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/usage"
-	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
 	"github.com/bluegreen-go/bluegreen/internal/input/value"
-	"github.com/bluegreen-go/bluegreen/mq/handover"
+	"github.com/bluegreen-go/bluegreen/internal/rocketmq/handover"
+	"github.com/bluegreen-go/bluegreen/internal/rules/condition"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -88,14 +89,14 @@ From now on, processes of the lane also consume its RocketMQ messages.`,
 }
 
 // readLaneConditions returns the conditions from --for and from the file of --when.
-func readLaneConditions(out *printer.Printer, attributes []string, file string) (conditions []sdk.Condition, err error) {
+func readLaneConditions(out *printer.Printer, attributes []string, file string) (conditions []condition.Condition, err error) {
 	for _, item := range attributes {
 		name, list, _ := strings.Cut(item, "=")
 		name, values := strings.TrimSpace(name), value.List(list)
 		if name == "" || len(values) == 0 {
 			return nil, exit.Usagef("--for %q: want attribute=value[,value]", item)
 		}
-		conditions = append(conditions, sdk.Condition{Attribute: name, In: values})
+		conditions = append(conditions, condition.Condition{Attribute: name, In: values})
 	}
 	if file == "" {
 		return conditions, nil

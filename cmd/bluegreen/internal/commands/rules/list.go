@@ -13,12 +13,12 @@ import (
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/printer"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/session"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/usage"
-	"github.com/bluegreen-go/bluegreen/control/lines"
-	"github.com/bluegreen-go/bluegreen/control/store"
-	"github.com/bluegreen-go/bluegreen/control/view"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/control/versionset"
 	"github.com/bluegreen-go/bluegreen/internal/input/ids"
 	"github.com/bluegreen-go/bluegreen/internal/input/value"
-	"github.com/bluegreen-go/bluegreen/sdk/condition"
+	"github.com/bluegreen-go/bluegreen/internal/message"
+	"github.com/bluegreen-go/bluegreen/internal/rules/condition"
 )
 
 func newListCommand(g *session.Globals) *cobra.Command {
@@ -115,7 +115,7 @@ func newListDeleteCommand(g *session.Globals) *cobra.Command {
 		Args:    usage.ExactArgs("LIST"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return client.WithStore(cmd.Context(), func(s *store.Store, _ *connect.Connection) error {
-				if err := checkNoVersionSetsUse(cmd.Context(), lines.New(s), args[0]); err != nil {
+				if err := checkNoVersionSetsUse(cmd.Context(), versionset.New(s), args[0]); err != nil {
 					return err
 				}
 				if err := s.DeleteList(cmd.Context(), args[0]); err != nil {
@@ -130,7 +130,7 @@ func newListDeleteCommand(g *session.Globals) *cobra.Command {
 	}, session.WriteFlags)
 }
 
-func checkNoVersionSetsUse(ctx context.Context, all *lines.Lines, list string) error {
+func checkNoVersionSetsUse(ctx context.Context, all *versionset.Lines, list string) error {
 	names, err := all.Names(ctx)
 	if err != nil {
 		return err
@@ -153,7 +153,7 @@ func printList(out *printer.Printer, h condition.Header) error {
 	}
 	until := "never expires"
 	if !h.Expires.IsZero() {
-		until = "until " + view.Stamp(h.Expires)
+		until = "until " + message.Stamp(h.Expires)
 	}
 	out.Printf("list %s, revision %d: %d ids, %s, %s\n", h.Name, h.Revision, h.IDs, printer.DashIfEmpty(h.Owner), until)
 	return nil

@@ -15,10 +15,10 @@ import (
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/printer"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/session"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/usage"
-	"github.com/bluegreen-go/bluegreen/control/metrics"
-	"github.com/bluegreen-go/bluegreen/control/store"
-	"github.com/bluegreen-go/bluegreen/tracing/crossings"
-	"github.com/bluegreen-go/bluegreen/tracing/crossings/receiver"
+	"github.com/bluegreen-go/bluegreen/internal/control/status/metrics"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/crossings"
+	"github.com/bluegreen-go/bluegreen/internal/crossings/receiver"
 )
 
 func newMetricsCommand(g *session.Globals) *cobra.Command {

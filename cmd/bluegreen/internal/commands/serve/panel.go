@@ -12,9 +12,10 @@ import (
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/exit"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/session"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/usage"
-	"github.com/bluegreen-go/bluegreen/control/store"
-	"github.com/bluegreen-go/bluegreen/control/web"
-	"github.com/bluegreen-go/bluegreen/control/web/oidc"
+	"github.com/bluegreen-go/bluegreen/internal/control/panel/auth"
+	"github.com/bluegreen-go/bluegreen/internal/control/panel/login"
+	"github.com/bluegreen-go/bluegreen/internal/control/panel/oidc"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
 	"github.com/bluegreen-go/bluegreen/internal/input/text"
 	"github.com/bluegreen-go/bluegreen/internal/input/value"
 )
@@ -123,7 +124,7 @@ prints the line for the file of --tokens that admits the owner of the secret.`,
 		Example: "bluegreen token ann --role operator >> tokens",
 		Args:    usage.ExactArgs("NAME"),
 		RunE: func(_ *cobra.Command, args []string) error {
-			grant, err := web.ParseGrant(role)
+			grant, err := auth.ParseGrant(role)
 			if err != nil {
 				return exit.AsUsageError(err)
 			}
@@ -144,7 +145,7 @@ prints the line for the file of --tokens that admits the owner of the secret.`,
 }
 
 // readTokens reads the tokens from the file, or from the variable if no file is set.
-func (f *panelFlags) readTokens() ([]web.Token, error) {
+func (f *panelFlags) readTokens() ([]auth.Token, error) {
 	lines := value.Getenv(envTokens)
 	if f.tokenFile != "" {
 		var err error
@@ -152,7 +153,7 @@ func (f *panelFlags) readTokens() ([]web.Token, error) {
 			return nil, exit.AsUsageError(err)
 		}
 	}
-	all, err := web.ParseTokens(lines)
+	all, err := auth.ParseTokens(lines)
 	if err != nil {
 		return nil, exit.AsUsageError(err)
 	}
@@ -176,7 +177,7 @@ func isLoopback(address string) (bool, error) {
 }
 
 // newLogin returns the OpenID provider that the flags configure; nil if there is none.
-func (f *panelFlags) newLogin() (web.Login, error) {
+func (f *panelFlags) newLogin() (login.Provider, error) {
 	if f.oidcIssuer == "" {
 		return nil, nil //nolint:nilnil // there is none
 	}
@@ -184,14 +185,14 @@ func (f *panelFlags) newLogin() (web.Login, error) {
 		return nil, exit.Usagef("--oidc-issuer needs --url: the provider redirects users to that URL after they sign in")
 	}
 	cfg := oidc.Config{
-		Issuer: f.oidcIssuer, ClientID: f.oidcClientID, ClientSecret: value.Getenv(envOIDCSecret), URL: f.externalURL, Claim: f.oidcGroupsClaim, Grants: map[string]web.Grant{},
+		Issuer: f.oidcIssuer, ClientID: f.oidcClientID, ClientSecret: value.Getenv(envOIDCSecret), URL: f.externalURL, Claim: f.oidcGroupsClaim, Grants: map[string]auth.Grant{},
 	}
 	for group, name := range f.rolesByGroup {
-		grant, err := web.ParseGrant(name)
+		grant, err := auth.ParseGrant(name)
 		if err != nil {
 			return nil, exit.Usagef("--oidc-roles %s: %w", group, err)
 		}
-		if grant.Role() == web.Nobody {
+		if grant.Role() == auth.NoRole {
 			return nil, exit.Usagef("--oidc-roles %s: only a token can have the role alerts", group)
 		}
 		cfg.Grants[group] = grant

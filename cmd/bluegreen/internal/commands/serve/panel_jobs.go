@@ -6,9 +6,9 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/connect"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/sources"
-	"github.com/bluegreen-go/bluegreen/control/metrics"
-	"github.com/bluegreen-go/bluegreen/control/store"
-	"github.com/bluegreen-go/bluegreen/control/view"
+	"github.com/bluegreen-go/bluegreen/internal/control/status"
+	"github.com/bluegreen-go/bluegreen/internal/control/status/metrics"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
 	jobnacos "github.com/bluegreen-go/bluegreen/job/nacos"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 )
@@ -33,8 +33,8 @@ func (j *panelJobs) open() (*jobnacos.Coordinator, error) {
 	return j.coordinator, err
 }
 
-// list implements the function for [web.WithJobs].
-func (j *panelJobs) list(ctx context.Context) ([]view.Job, error) {
+// list implements the function for [panel.WithJobs].
+func (j *panelJobs) list(ctx context.Context) ([]status.Job, error) {
 	c, err := j.open()
 	if err != nil {
 		return nil, err

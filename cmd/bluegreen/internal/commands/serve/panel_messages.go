@@ -6,8 +6,8 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/connect"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/sources"
-	"github.com/bluegreen-go/bluegreen/control/store"
-	"github.com/bluegreen-go/bluegreen/control/web"
+	"github.com/bluegreen-go/bluegreen/internal/control/panel/state"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
 )
 
 // subscriptionSource provides the panel with the state of subscriptions. It connects at the first
@@ -17,11 +17,11 @@ type subscriptionSource struct {
 	store   *store.Store
 
 	mu                sync.Mutex
-	readSubscriptions func(context.Context) ([]web.Subscription, error)
+	readSubscriptions func(context.Context) ([]state.Subscription, error)
 	disconnect        func()
 }
 
-func (m *subscriptionSource) open() (func(context.Context) ([]web.Subscription, error), error) {
+func (m *subscriptionSource) open() (func(context.Context) ([]state.Subscription, error), error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.readSubscriptions == nil {
@@ -38,8 +38,8 @@ func (m *subscriptionSource) open() (func(context.Context) ([]web.Subscription, 
 	return m.readSubscriptions, nil
 }
 
-// list implements the function for [web.WithMessages].
-func (m *subscriptionSource) list(ctx context.Context) ([]web.Subscription, error) {
+// list implements the function for [panel.WithMessages].
+func (m *subscriptionSource) list(ctx context.Context) ([]state.Subscription, error) {
 	look, err := m.open()
 	if err != nil {
 		return nil, err

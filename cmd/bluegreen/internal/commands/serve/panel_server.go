@@ -16,18 +16,18 @@ import (
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/exit"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/session"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/sources"
-	"github.com/bluegreen-go/bluegreen/control/metrics"
-	"github.com/bluegreen-go/bluegreen/control/run"
-	"github.com/bluegreen-go/bluegreen/control/store"
-	"github.com/bluegreen-go/bluegreen/control/web"
-	"github.com/bluegreen-go/bluegreen/mq/handover"
-	"github.com/bluegreen-go/bluegreen/tracing/crossings/receiver"
+	"github.com/bluegreen-go/bluegreen/internal/control/panel"
+	"github.com/bluegreen-go/bluegreen/internal/control/release"
+	"github.com/bluegreen-go/bluegreen/internal/control/status/metrics"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/crossings/receiver"
+	"github.com/bluegreen-go/bluegreen/internal/rocketmq/handover"
 )
 
-// panel is a running panel.
-type panel struct {
+// panelServer is a running panel.
+type panelServer struct {
 	address     string // the URL for browsers
-	handler     *web.Panel
+	handler     *panel.Panel
 	jobs        *panelJobs
 	messages    *subscriptionSource
 	server      *http.Server
@@ -35,7 +35,7 @@ type panel struct {
 }
 
 // openPanel starts a panel. The caller must close it.
-func openPanel(ctx context.Context, client *session.Client, f panelFlags, s *store.Store, c *connect.Connection, target connect.Target) (*panel, error) {
+func openPanel(ctx context.Context, client *session.Client, f panelFlags, s *store.Store, c *connect.Connection, target connect.Target) (*panelServer, error) {
 	tokens, err := f.readTokens()
 	if err != nil {
 		return nil, err
@@ -56,41 +56,41 @@ func openPanel(ctx context.Context, client *session.Client, f panelFlags, s *sto
 	if err != nil {
 		return nil, err
 	}
-	p := &panel{jobs: jobs, messages: &subscriptionSource{brokers: f.brokers, store: s}, serveResult: make(chan error, 1)}
-	opts := []web.Option{
-		web.WithTokens(tokens...), web.WithLocalUser(client.Author), web.WithLogger(client.Out.Logger()),
-		web.WithExplain(sources.Explainer(s, c.Instances).Explain), web.WithJobs(p.jobs.list), web.WithMetrics(exporter),
-		web.WithServices(c.Services), web.WithRisks(sources.SubscriptionRisks), web.WithCommands(client.Commands),
+	p := &panelServer{jobs: jobs, messages: &subscriptionSource{brokers: f.brokers, store: s}, serveResult: make(chan error, 1)}
+	opts := []panel.Option{
+		panel.WithTokens(tokens...), panel.WithLocalUser(client.Author), panel.WithLogger(client.Out.Logger()),
+		panel.WithExplain(sources.Explainer(s, c.Instances).Explain), panel.WithJobs(p.jobs.list), panel.WithMetrics(exporter),
+		panel.WithServices(c.Services), panel.WithRisks(sources.SubscriptionRisks), panel.WithCommands(client.Commands),
 	}
 	if f.isOpen {
-		opts = append(opts, web.WithoutLogin())
+		opts = append(opts, panel.WithoutLogin())
 	}
 	if f.traceRecorder != nil {
-		opts = append(opts, web.WithTraffic(f.traceRecorder.Traffic))
+		opts = append(opts, panel.WithTraffic(f.traceRecorder.Traffic))
 	}
 	if f.shouldRunReleases {
-		opts = append(opts, web.WithRuns(run.WithAuthor(client.Author), run.WithPanelURL(f.externalURL), run.WithMigration(handover.Migrate)))
+		opts = append(opts, panel.WithRuns(release.WithAuthor(client.Author), release.WithPanelURL(f.externalURL), release.WithMigration(handover.Migrate)))
 	}
 	if f.brokers.NameServers != "" {
-		opts = append(opts, web.WithMessages(p.messages.list))
+		opts = append(opts, panel.WithMessages(p.messages.list))
 	}
 	if f.prometheusURL != "" {
 		calls, err := newPrometheusSource(f.prometheusURL, s)
 		if err != nil {
 			return nil, err
 		}
-		opts = append(opts, web.WithTraffic(calls.readTraffic), web.WithLoads(calls.readServiceLoads))
+		opts = append(opts, panel.WithTraffic(calls.readTraffic), panel.WithLoads(calls.readServiceLoads))
 	}
 	if login != nil {
-		opts = append(opts, web.WithLogin(login))
+		opts = append(opts, panel.WithLogin(login))
 	}
 	if f.externalURL != "" {
-		opts = append(opts, web.WithOrigins(strings.TrimSuffix(f.externalURL, "/")))
+		opts = append(opts, panel.WithOrigins(strings.TrimSuffix(f.externalURL, "/")))
 	}
 	if strings.HasPrefix(f.externalURL, "https://") {
-		opts = append(opts, web.WithSecureCookies())
+		opts = append(opts, panel.WithSecureCookies())
 	}
-	if p.handler, err = web.New(s, opts...); err != nil {
+	if p.handler, err = panel.New(s, opts...); err != nil {
 		return nil, exit.AsUsageError(err)
 	}
 	if err := p.listen(ctx, f, client.Out.Stderr); err != nil {
@@ -100,7 +100,7 @@ func openPanel(ctx context.Context, client *session.Client, f panelFlags, s *sto
 	return p, nil
 }
 
-func (p *panel) listen(ctx context.Context, f panelFlags, diag io.Writer) error {
+func (p *panelServer) listen(ctx context.Context, f panelFlags, diag io.Writer) error {
 	l, err := new(net.ListenConfig).Listen(ctx, "tcp", f.listenAddress)
 	if err != nil {
 		return fmt.Errorf("panel: %w", err)
@@ -125,7 +125,7 @@ func (p *panel) listen(ctx context.Context, f panelFlags, diag io.Writer) error 
 }
 
 // wait blocks until ctx ends or the server fails. In the second case it returns the server's error.
-func (p *panel) wait(ctx context.Context) error {
+func (p *panelServer) wait(ctx context.Context) error {
 	select {
 	case err := <-p.serveResult:
 		p.serveResult <- err
@@ -137,7 +137,7 @@ func (p *panel) wait(ctx context.Context) error {
 
 // close closes the panel before its server, because open streams would keep the server from
 // shutting down.
-func (p *panel) close() error {
+func (p *panelServer) close() error {
 	p.handler.Close()
 	ctx, cancel := context.WithTimeout(context.Background(), connect.CloseTimeout)
 	defer cancel()

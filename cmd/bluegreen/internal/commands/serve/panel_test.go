@@ -7,12 +7,12 @@ import (
 
 	"golang.org/x/text/encoding/unicode"
 
-	"github.com/bluegreen-go/bluegreen/control/web"
+	"github.com/bluegreen-go/bluegreen/internal/control/panel/auth"
 )
 
 // TestTokenFileMayBeUTF16 checks a UTF-16 file, which Windows PowerShell writes with >>.
 func TestTokenFileMayBeUTF16(t *testing.T) {
-	token, _, err := web.NewToken("ann", web.Operator)
+	token, _, err := auth.NewToken("ann", auth.Operator)
 	if err != nil {
 		t.Fatal(err)
 	}

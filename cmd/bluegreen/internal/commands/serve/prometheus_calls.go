@@ -13,9 +13,9 @@ import (
 	"github.com/prometheus/common/model"
 
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/exit"
-	"github.com/bluegreen-go/bluegreen/control/store"
-	"github.com/bluegreen-go/bluegreen/control/web"
-	"github.com/bluegreen-go/bluegreen/internal/promquery"
+	"github.com/bluegreen-go/bluegreen/internal/control/panel/state"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/control/verdict/promquery"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -59,14 +59,14 @@ func (c *prometheusSource) query(ctx context.Context, query string) (model.Vecto
 	return vector, nil
 }
 
-// readTraffic implements the function for [web.WithTraffic].
-func (c *prometheusSource) readTraffic(ctx context.Context) (t web.Traffic, err error) {
+// readTraffic implements the function for [panel.WithTraffic].
+func (c *prometheusSource) readTraffic(ctx context.Context) (t state.Traffic, err error) {
 	crossings, err := c.query(ctx, crossingsQuery)
 	if err != nil {
 		return t, err
 	}
 	for _, s := range crossings {
-		t.Crossings = append(t.Crossings, web.Crossing{
+		t.Crossings = append(t.Crossings, state.Crossing{
 			Channel: string(s.Metric["bluegreen_channel"]), Reason: sdk.Reason(s.Metric["bluegreen_reason"]), Count: roundCallCount(s.Value),
 		})
 	}
@@ -85,14 +85,14 @@ func roundCallCount(v model.SampleValue) int64 { return max(1, int64(v+0.5)) }
 
 // groupCallsByEdge groups the calls by caller and callee. It counts a call within a channel as a cross-colour
 // call if it arrived at another colour than it came from.
-func groupCallsByEdge(calls model.Vector, rules *sdk.Rules) (all []web.Edge) {
+func groupCallsByEdge(calls model.Vector, rules *sdk.Rules) (all []state.Edge) {
 	slices.SortFunc(calls, func(a, b *model.Sample) int {
 		return cmp.Or(strings.Compare(string(a.Metric["client"]), string(b.Metric["client"])), strings.Compare(string(a.Metric["server"]), string(b.Metric["server"])))
 	})
 	for _, s := range calls {
 		from, to := string(s.Metric["client"]), string(s.Metric["server"])
 		if n := len(all); n == 0 || all[n-1].From != from || all[n-1].To != to {
-			all = append(all, web.Edge{From: from, To: to})
+			all = append(all, state.Edge{From: from, To: to})
 		}
 		e := &all[len(all)-1]
 		began, _ := sdk.ParseColor(string(s.Metric["client_bluegreen_color"])) // an unknown colour is neutral

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/bluegreen-go/bluegreen/control/store"
-	"github.com/bluegreen-go/bluegreen/control/web"
+	"github.com/bluegreen-go/bluegreen/internal/control/panel/state"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -44,9 +44,9 @@ func TestPanelReadsCallsFromPrometheus(t *testing.T) {
 		t.Fatal(err)
 	}
 	got, err := c.readTraffic(t.Context())
-	want := web.Traffic{
-		Crossings: []web.Crossing{{Channel: "checkout", Reason: "corrected", Count: 3}},
-		Edges: []web.Edge{
+	want := state.Traffic{
+		Crossings: []state.Crossing{{Channel: "checkout", Reason: "corrected", Count: 3}},
+		Edges: []state.Edge{
 			{From: "gateway", To: "order", Calls: sdk.PerColor[int64]{Green: 1}},
 			{From: "order", To: "ledger", Neutral: 9},
 			{From: "order", To: "payment", Calls: sdk.PerColor[int64]{Blue: 40, Green: 3}, Crossed: 3},

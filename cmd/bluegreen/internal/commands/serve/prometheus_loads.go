@@ -9,7 +9,7 @@ import (
 
 	"github.com/prometheus/common/model"
 
-	"github.com/bluegreen-go/bluegreen/control/web"
+	"github.com/bluegreen-go/bluegreen/internal/control/panel/state"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -21,7 +21,7 @@ const colorSelector = `{server_bluegreen_color=~"blue|green"}[3m]`
 // on the number of services.
 type serviceLoadQuery struct {
 	query    string
-	setField func(*web.ServiceLoad, float64)
+	setField func(*state.ServiceLoad, float64)
 }
 
 func serviceLoadQueries() []serviceLoadQuery {
@@ -32,10 +32,10 @@ func serviceLoadQueries() []serviceLoadQuery {
 		return fmt.Sprintf(`histogram_quantile(%g, sum by (server, server_bluegreen_color, le) (rate(traces_service_graph_request_server_seconds_bucket%s))) > 0`, q, colorSelector)
 	}
 	return []serviceLoadQuery{
-		{rate("traces_service_graph_request_total"), func(l *web.ServiceLoad, v float64) { l.Requests = v }},
-		{rate("traces_service_graph_request_failed_total"), func(l *web.ServiceLoad, v float64) { l.Failed = v }},
-		{quantile(0.5), func(l *web.ServiceLoad, v float64) { l.P50 = secondsToDuration(v) }},
-		{quantile(0.99), func(l *web.ServiceLoad, v float64) { l.P99 = secondsToDuration(v) }},
+		{rate("traces_service_graph_request_total"), func(l *state.ServiceLoad, v float64) { l.Requests = v }},
+		{rate("traces_service_graph_request_failed_total"), func(l *state.ServiceLoad, v float64) { l.Failed = v }},
+		{quantile(0.5), func(l *state.ServiceLoad, v float64) { l.P50 = secondsToDuration(v) }},
+		{quantile(0.99), func(l *state.ServiceLoad, v float64) { l.P99 = secondsToDuration(v) }},
 	}
 }
 
@@ -43,10 +43,10 @@ func secondsToDuration(seconds float64) time.Duration {
 	return time.Duration(seconds * float64(time.Second))
 }
 
-// readServiceLoads implements the function for [web.WithLoads]. If a query fails, it returns the values of the
+// readServiceLoads implements the function for [panel.WithLoads]. If a query fails, it returns the values of the
 // others and the error.
-func (c *prometheusSource) readServiceLoads(ctx context.Context) (map[string]sdk.PerColor[web.ServiceLoad], error) {
-	all := map[string]sdk.PerColor[web.ServiceLoad]{}
+func (c *prometheusSource) readServiceLoads(ctx context.Context) (map[string]sdk.PerColor[state.ServiceLoad], error) {
+	all := map[string]sdk.PerColor[state.ServiceLoad]{}
 	var errs []error
 	for _, q := range serviceLoadQueries() {
 		values, err := c.query(ctx, q.query)
@@ -61,7 +61,7 @@ func (c *prometheusSource) readServiceLoads(ctx context.Context) (map[string]sdk
 
 // addServiceLoads sets one value for each service and colour. It leaves out values without a colour and
 // those that are not finite, such as a quantile without requests.
-func addServiceLoads(all map[string]sdk.PerColor[web.ServiceLoad], values model.Vector, set func(*web.ServiceLoad, float64)) {
+func addServiceLoads(all map[string]sdk.PerColor[state.ServiceLoad], values model.Vector, set func(*state.ServiceLoad, float64)) {
 	for _, s := range values {
 		c, err := sdk.ParseColor(string(s.Metric["server_bluegreen_color"]))
 		v := float64(s.Value)

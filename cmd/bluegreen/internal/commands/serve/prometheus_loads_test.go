@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/control/store"
-	"github.com/bluegreen-go/bluegreen/control/web"
+	"github.com/bluegreen-go/bluegreen/internal/control/panel/state"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -43,9 +43,9 @@ func TestPanelReadsServiceLoadsFromPrometheus(t *testing.T) {
 		t.Fatal(err)
 	}
 	got, err := c.readServiceLoads(t.Context())
-	want := map[string]sdk.PerColor[web.ServiceLoad]{"order": {
-		Blue:  web.ServiceLoad{Requests: 12.5, Failed: 0.5, P99: 250 * time.Millisecond},
-		Green: web.ServiceLoad{Requests: 100},
+	want := map[string]sdk.PerColor[state.ServiceLoad]{"order": {
+		Blue:  state.ServiceLoad{Requests: 12.5, Failed: 0.5, P99: 250 * time.Millisecond},
+		Green: state.ServiceLoad{Requests: 100},
 	}}
 	if !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v, want %+v", got, want)

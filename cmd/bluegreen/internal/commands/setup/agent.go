@@ -13,7 +13,9 @@ import (
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/printer"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/session"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/usage"
-	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/control/fleet"
+	"github.com/bluegreen-go/bluegreen/internal/control/fleet/roster"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -45,16 +47,16 @@ func newAgentListCommand(g *session.Globals) *cobra.Command {
 
 // agentList is the output of agent list in JSON and YAML.
 type agentList struct {
-	Roster  *store.Roster   `json:"roster"`  // null: the channel has no release
-	Missing []store.Blocker `json:"missing"` // unknown state, until an operator declares them dead
+	Roster  *roster.Document `json:"roster"`  // null: the channel has no release
+	Missing []fleet.Blocker  `json:"missing"` // unknown state, until an operator declares them dead
 }
 
-func printRoster(out *printer.Printer, channel string, roster *store.Roster, missing []sdk.Identity) error {
-	list := agentList{Roster: roster, Missing: []store.Blocker{}}
+func printRoster(out *printer.Printer, channel string, roster *roster.Document, missing []sdk.Identity) error {
+	list := agentList{Roster: roster, Missing: []fleet.Blocker{}}
 	gone := map[string]bool{}
 	for _, id := range missing {
 		gone[id.Boot] = true
-		list.Missing = append(list.Missing, store.Blocker{Kind: store.Missing, Service: id.Service, Color: id.Color, Host: id.Host, PID: id.PID, Boot: id.Boot})
+		list.Missing = append(list.Missing, fleet.Blocker{Kind: fleet.KindMissing, Service: id.Service, Color: id.Color, Host: id.Host, PID: id.PID, Boot: id.Boot})
 	}
 	if out.IsStructured() {
 		return out.Encode(list)

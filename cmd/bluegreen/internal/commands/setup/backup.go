@@ -19,9 +19,10 @@ import (
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/exit"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/session"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/usage"
-	"github.com/bluegreen-go/bluegreen/control/run"
-	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/control/release"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
 	"github.com/bluegreen-go/bluegreen/internal/input/text"
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/job"
 	jobnacos "github.com/bluegreen-go/bluegreen/job/nacos"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -71,7 +72,7 @@ with their commands and addresses, and the copies of configuration documents, wi
 				return err
 			}
 			err = withJobStore(ctx, client, func(s *store.Store, _ *connect.Connection) (err error) {
-				b.Jobs, err = s.Documents(ctx, isJobDocument)
+				b.Jobs, err = s.LoadDocuments(ctx, isJobDocument)
 				return err
 			})
 			if err != nil {
@@ -122,7 +123,7 @@ func readBackup(name string) (*backupFile, error) {
 	if err := json.Unmarshal([]byte(content), b); err != nil {
 		return nil, exit.Usagef("%s is not a bluegreen backup file: %w", name, err)
 	}
-	if b.APIVersion != sdk.APIVersion || b.Rules[sdk.IndexDataID] == "" {
+	if b.APIVersion != sdk.APIVersion || b.Rules[catalog.Index] == "" {
 		return nil, exit.Usagef("%s is not a bluegreen backup file: want apiVersion %s and an index", name, sdk.APIVersion)
 	}
 	for id, doc := range b.Jobs {
@@ -191,8 +192,8 @@ times from before the restore.`,
 // archiveSkippedReleases keeps the records that are too old to be the last release of their channel.
 func archiveSkippedReleases(ctx context.Context, s *store.Store, docs map[string]string, done []store.Restored) (err error) {
 	for _, d := range done {
-		if channel, ok := strings.CutPrefix(d.DataID, run.Prefix); ok && d.Action == "skipped" {
-			err = errors.Join(err, run.NewRunner(s).Archive(ctx, channel, docs[d.DataID]))
+		if channel, ok := strings.CutPrefix(d.DataID, catalog.Release); ok && d.Action == "skipped" {
+			err = errors.Join(err, release.NewRunner(s).Archive(ctx, channel, docs[d.DataID]))
 		}
 	}
 	return err

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/bluegreen-go/bluegreen/control/store"
-	"github.com/bluegreen-go/bluegreen/internal/appconfig"
-	"github.com/bluegreen-go/bluegreen/internal/catalog"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/report/appconfig"
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 )
 
 // configCopy is a copy of a configuration document in a backup.

@@ -6,8 +6,8 @@ import (
 	"errors"
 	"testing"
 
-	"github.com/bluegreen-go/bluegreen/control/store"
-	"github.com/bluegreen-go/bluegreen/internal/appconfig"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/report/appconfig"
 )
 
 // configBackend keeps the configuration next to the rules.

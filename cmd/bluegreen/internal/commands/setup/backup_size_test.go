@@ -6,12 +6,13 @@ import (
 	"testing"
 
 	"github.com/bluegreen-go/bluegreen/internal/input/text"
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 func TestBackupOfAnySizeCanBeRead(t *testing.T) {
 	name, list := filepath.Join(t.TempDir(), "backup.json"), strings.Repeat("7", text.MaxDataFileSize)
-	written := backupFile{APIVersion: sdk.APIVersion, Rules: map[string]string{sdk.IndexDataID: "revision: 1", sdk.ListDataID("all"): list}}
+	written := backupFile{APIVersion: sdk.APIVersion, Rules: map[string]string{catalog.Index: "revision: 1", sdk.ListDataID("all"): list}}
 	if err := written.write(name); err != nil {
 		t.Fatal(err)
 	}

@@ -11,8 +11,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/printer"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/session"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/usage"
-	"github.com/bluegreen-go/bluegreen/control/store"
-	"github.com/bluegreen-go/bluegreen/control/view"
+	"github.com/bluegreen-go/bluegreen/internal/control/status"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
 )
 
 func newSettingsCommand(g *session.Globals) *cobra.Command {
@@ -42,7 +42,7 @@ func newSettingsCommand(g *session.Globals) *cobra.Command {
 				}
 				byRelease := ""
 				if ix.Settings.JitterMax == nil {
-					byRelease = fmt.Sprintf("  (each release chooses a value from the number of processes: currently %s for %d processes)", view.ReleaseJitter(ix.Settings, reports), len(reports))
+					byRelease = fmt.Sprintf("  (each release chooses a value from the number of processes: currently %s for %d processes)", status.ReleaseJitter(ix.Settings, reports), len(reports))
 				}
 				g.Out.Printf("jitter-max  %s%s\n", ix.Settings.Jitter(), byRelease)
 				for _, f := range printer.JitterAdvice(ix.Settings, reports) {

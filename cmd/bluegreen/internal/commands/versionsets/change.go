@@ -13,14 +13,14 @@ import (
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/printer"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/session"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/usage"
-	"github.com/bluegreen-go/bluegreen/control/lines"
+	"github.com/bluegreen-go/bluegreen/internal/control/versionset"
 	"github.com/bluegreen-go/bluegreen/internal/input/value"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/sdk/line"
 )
 
 // newStepCommand returns a command with LINE as its only argument.
-func newStepCommand(g *session.Globals, name, short, long string, step func() lines.Step) *cobra.Command {
+func newStepCommand(g *session.Globals, name, short, long string, step func() versionset.Step) *cobra.Command {
 	client := g.NewClient()
 	var f commonFlags
 	return client.Bind(f.addTimeoutFlag(&cobra.Command{
@@ -40,7 +40,7 @@ func newStepCommand(g *session.Globals, name, short, long string, step func() li
 // not follow it in time. In that case moved prints it as text and returns the error that names the
 // processes; the JSON and YAML forms of this error contain the revision.
 func printStepResult(out *printer.Printer, l *line.Line, err error) error {
-	if _, isHeld := errors.AsType[*lines.HeldError](err); err != nil && (!isHeld || out.IsStructured()) {
+	if _, isHeld := errors.AsType[*versionset.HeldError](err); err != nil && (!isHeld || out.IsStructured()) {
 		return err
 	}
 	if out.IsStructured() {
@@ -51,8 +51,8 @@ func printStepResult(out *printer.Printer, l *line.Line, err error) error {
 }
 
 // applyStep connects to Nacos, applies a step to a line, and publishes the result.
-func applyStep(ctx context.Context, client *session.Client, flags *commonFlags, name string, step lines.Step) error {
-	return withVersionSets(ctx, client, flags, func(l *lines.Lines) error {
+func applyStep(ctx context.Context, client *session.Client, flags *commonFlags, name string, step versionset.Step) error {
+	return withVersionSets(ctx, client, flags, func(l *versionset.Lines) error {
 		now, err := l.Move(ctx, name, step)
 		return printStepResult(client.Out, now, err)
 	})
@@ -78,7 +78,7 @@ creates it and all units use this set.`,
 				}
 				set.Values[name] = value
 			}
-			return withVersionSets(cmd.Context(), client, &f, func(l *lines.Lines) error {
+			return withVersionSets(cmd.Context(), client, &f, func(l *versionset.Lines) error {
 				now, err := l.Add(cmd.Context(), args[0], set)
 				return printStepResult(g.Out, now, err)
 			})
@@ -98,7 +98,7 @@ percent" increases the percentage.`,
 		Example: "bluegreen line swap spark 3.5.1 --percent 5",
 		Args:    usage.ExactArgs("LINE", "SET"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return applyStep(cmd.Context(), client, &f, args[0], lines.Swap(args[1], share))
+			return applyStep(cmd.Context(), client, &f, args[0], versionset.Swap(args[1], share))
 		},
 	})
 	cmd.Flags().Float64Var(&share, "percent", 0, "initial percentage of new units of work that use the version set")
@@ -120,7 +120,7 @@ such as the tenant, a higher percentage keeps all tenants that already use the s
 			if err != nil {
 				return exit.Usagef("line percent: %w", err)
 			}
-			return applyStep(cmd.Context(), client, &f, args[0], lines.Percent(share))
+			return applyStep(cmd.Context(), client, &f, args[0], versionset.Percent(share))
 		},
 	}), session.WriteFlags|session.FlagDryRun)
 }
@@ -134,7 +134,7 @@ func newGrayCommand(g *session.Globals) *cobra.Command {
 		Args:    usage.RequireFirstArg("LINE", 2),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 1 {
-				return withVersionSets(cmd.Context(), client, &f, func(l *lines.Lines) error {
+				return withVersionSets(cmd.Context(), client, &f, func(l *versionset.Lines) error {
 					now, err := l.Line(cmd.Context(), args[0])
 					if err != nil {
 						return err
@@ -151,11 +151,11 @@ func newGrayCommand(g *session.Globals) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			gray, err := lines.ParseGray(text)
+			gray, err := versionset.ParseGray(text)
 			if err != nil {
 				return exit.Usagef("%s: %w", args[1], err)
 			}
-			return withVersionSets(cmd.Context(), client, &f, func(l *lines.Lines) error {
+			return withVersionSets(cmd.Context(), client, &f, func(l *versionset.Lines) error {
 				now, err := l.SetGray(cmd.Context(), args[0], gray)
 				return printStepResult(g.Out, now, err)
 			})
@@ -173,7 +173,7 @@ in the console. It publishes the document, or the last one of the history.`,
 		Example: "bluegreen line repair spark",
 		Args:    usage.ExactArgs("LINE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return withVersionSets(cmd.Context(), client, &f, func(l *lines.Lines) error {
+			return withVersionSets(cmd.Context(), client, &f, func(l *versionset.Lines) error {
 				now, err := l.Repair(cmd.Context(), args[0])
 				return printStepResult(g.Out, now, err)
 			})
@@ -185,7 +185,7 @@ func newRetireCommand(g *session.Globals) *cobra.Command {
 	client := g.NewClient()
 	var f commonFlags
 	var wait time.Duration
-	var over lines.Over
+	var over versionset.Over
 	cmd := f.addNotesGroupFlag(&cobra.Command{
 		Use: "retire LINE SET", Short: "Remove a version set after its last unit of work has ended",
 		Long: `This command removes a set that new units no longer use. It is refused while a process runs
@@ -199,7 +199,7 @@ or with --longest for all units that are older than that.`,
 			if len(over.Boots) > 0 && g.Note == "" {
 				return exit.Usagef("line retire: --note is missing: say how you know that the units of work of processes %s have ended", strings.Join(over.Boots, ", "))
 			}
-			return withVersionSets(cmd.Context(), client, &f, func(l *lines.Lines) error {
+			return withVersionSets(cmd.Context(), client, &f, func(l *versionset.Lines) error {
 				now, err := l.Retire(cmd.Context(), args[0], args[1], wait, over)
 				if err != nil && now != nil && now.Set(args[1]) != nil {
 					return err // the set is still there

@@ -6,14 +6,14 @@ import (
 	"testing"
 
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/printer"
-	"github.com/bluegreen-go/bluegreen/control/lines"
+	"github.com/bluegreen-go/bluegreen/internal/control/versionset"
 	"github.com/bluegreen-go/bluegreen/sdk/line"
 )
 
 // TestStepIsPrintedBeforeAllProcessesFollow: a published step is printed even if some processes do not follow yet.
 // The JSON form has only the error, because the output is one document.
 func TestStepIsPrintedBeforeAllProcessesFollow(t *testing.T) {
-	now, late := &line.Line{Name: "spark", Revision: 5, Current: "3.5", Percent: 100}, &lines.HeldError{}
+	now, late := &line.Line{Name: "spark", Revision: 5, Current: "3.5", Percent: 100}, &versionset.HeldError{}
 	for _, tt := range []struct {
 		err    error
 		output string

@@ -6,16 +6,16 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/session"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/usage"
-	"github.com/bluegreen-go/bluegreen/control/lines"
+	"github.com/bluegreen-go/bluegreen/internal/control/versionset"
 )
 
 // Commands returns the commands of this group.
 func Commands(g *session.Globals) []*cobra.Command {
 	cmd := usage.NewParentCommand("line", "Manage version sets, for example of a batch engine",
 		newListCommand(g), newShowCommand(g), newAddCommand(g), newSwapCommand(g), newPercentCommand(g), newGrayCommand(g),
-		newStepCommand(g, "rollback", "Return all new units of work to the previous version set", rollbackHelp, func() lines.Step { return lines.Rollback() }),
-		newStepCommand(g, "zero", "Emergency stop: stop using the current version set at once", zeroHelp, func() lines.Step { return lines.Zero(g.Note) }),
-		newStepCommand(g, "lift", "Allow changes again after the emergency stop (bluegreen line zero)", liftHelp, func() lines.Step { return lines.Lift() }),
+		newStepCommand(g, "rollback", "Return all new units of work to the previous version set", rollbackHelp, func() versionset.Step { return versionset.Rollback() }),
+		newStepCommand(g, "zero", "Emergency stop: stop using the current version set at once", zeroHelp, func() versionset.Step { return versionset.Zero(g.Note) }),
+		newStepCommand(g, "lift", "Allow changes again after the emergency stop (bluegreen line zero)", liftHelp, func() versionset.Step { return versionset.Lift() }),
 		newRetireCommand(g), newRepairCommand(g), newExplainCommand(g), newHistoryCommand(g))
 	cmd.Long = `LINE names a series of version sets, such as the installed versions of a batch engine. A new
 unit of work, such as a job or a query, uses the current or the previous set, and keeps that set

@@ -10,8 +10,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/connect"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/exit"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/session"
-	"github.com/bluegreen-go/bluegreen/control/lines"
-	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/control/versionset"
 	"github.com/bluegreen-go/bluegreen/sdk/line"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 )
@@ -35,11 +35,11 @@ func (f *commonFlags) addNotesGroupFlag(cmd *cobra.Command) *cobra.Command {
 }
 
 // withVersionSets connects to Nacos, calls f, and disconnects.
-func withVersionSets(ctx context.Context, client *session.Client, flags *commonFlags, f func(l *lines.Lines) error) error {
+func withVersionSets(ctx context.Context, client *session.Client, flags *commonFlags, f func(l *versionset.Lines) error) error {
 	return client.WithStore(ctx, func(s *store.Store, _ *connect.Connection) error {
-		opts := []lines.Option{lines.WithTimeout(flags.timeout), lines.WithObserver(client.LogEvent)}
+		opts := []versionset.Option{versionset.WithTimeout(flags.timeout), versionset.WithObserver(client.LogEvent)}
 		if client.IsDryRun {
-			opts = append(opts, lines.WithoutWaiting())
+			opts = append(opts, versionset.WithoutWaiting())
 		}
 		var closeNotes func(context.Context) error
 		if flags.unitRecordsGroup != "" {
@@ -48,10 +48,10 @@ func withVersionSets(ctx context.Context, client *session.Client, flags *commonF
 				return err
 			}
 			closeNotes = notes.Close
-			opts = append(opts, lines.WithNotes(dryRunUnitRecords{notes, client.IsDryRun}))
+			opts = append(opts, versionset.WithNotes(dryRunUnitRecords{notes, client.IsDryRun}))
 		}
-		err := errors.Join(f(lines.New(s, opts...)), connect.Close(closeNotes))
-		if r := (&lines.RefusedError{}); errors.As(err, &r) {
+		err := errors.Join(f(versionset.New(s, opts...)), connect.Close(closeNotes))
+		if r := (&versionset.RefusedError{}); errors.As(err, &r) {
 			return exit.AsRefusedError(err)
 		}
 		return err

@@ -14,9 +14,9 @@ import (
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/printer"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/session"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/usage"
-	"github.com/bluegreen-go/bluegreen/control/lines"
-	"github.com/bluegreen-go/bluegreen/control/store"
-	"github.com/bluegreen-go/bluegreen/control/view"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/control/versionset"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/sdk/line"
 )
 
@@ -28,7 +28,7 @@ func newListCommand(g *session.Globals) *cobra.Command {
 		Example: "bluegreen line list",
 		Args:    usage.ExactArgs(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return withVersionSets(cmd.Context(), client, &f, func(l *lines.Lines) error {
+			return withVersionSets(cmd.Context(), client, &f, func(l *versionset.Lines) error {
 				names, err := l.Names(cmd.Context())
 				if err != nil {
 					return err
@@ -57,7 +57,7 @@ func newListCommand(g *session.Globals) *cobra.Command {
 type showResult struct {
 	*line.Line
 
-	Processes []lines.Process `json:"processes"`
+	Processes []versionset.Process `json:"processes"`
 }
 
 func newShowCommand(g *session.Globals) *cobra.Command {
@@ -70,7 +70,7 @@ running units in the latest reports. It also names vanished processes that may h
 		Example: "bluegreen line show spark",
 		Args:    usage.ExactArgs("LINE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return withVersionSets(cmd.Context(), client, &f, func(l *lines.Lines) error {
+			return withVersionSets(cmd.Context(), client, &f, func(l *versionset.Lines) error {
 				now, err := l.Line(cmd.Context(), args[0])
 				if err != nil {
 					return err
@@ -80,7 +80,7 @@ running units in the latest reports. It also names vanished processes that may h
 					return err
 				}
 				if g.Out.IsStructured() {
-					return g.Out.Encode(showResult{now, append([]lines.Process{}, processes...)})
+					return g.Out.Encode(showResult{now, append([]versionset.Process{}, processes...)})
 				}
 				g.Out.Printf("%s", formatDetails(now, processes))
 				return nil
@@ -109,7 +109,7 @@ func summarizeVersionSets(l *line.Line) string {
 	return text
 }
 
-func formatDetails(l *line.Line, processes []lines.Process) string {
+func formatDetails(l *line.Line, processes []versionset.Process) string {
 	var b strings.Builder
 	b.WriteString(summarizeVersionSets(l) + "\n\n")
 	units := map[string]int64{}
@@ -124,7 +124,7 @@ func formatDetails(l *line.Line, processes []lines.Process) string {
 		if s.Closed > 0 {
 			taken = fmt.Sprintf("none since revision %d", s.Closed)
 		}
-		rows = append(rows, []string{s.Name, taken, fmt.Sprint(units[s.Name]), view.Stamp(s.At), printer.DashIfEmpty(s.By), formatMap(s.Values, "%s=%s")})
+		rows = append(rows, []string{s.Name, taken, fmt.Sprint(units[s.Name]), message.Stamp(s.At), printer.DashIfEmpty(s.By), formatMap(s.Values, "%s=%s")})
 	}
 	printer.WriteTable(&b, rows)
 	if len(processes) == 0 {
@@ -134,7 +134,7 @@ func formatDetails(l *line.Line, processes []lines.Process) string {
 	for _, p := range processes {
 		row := []string{fmt.Sprintf("%s %s:%d [%s]", p.Service, p.Host, p.PID, p.Boot), fmt.Sprintf("revision %d", p.Follows), printer.DashIfEmpty(formatMap(p.Units, "%s: %d")), p.Problem}
 		if !p.Gone.IsZero() {
-			row[1], row[2], row[3] = "gone since "+view.Stamp(p.Gone), formatMap(p.Units, "%s: %d or more"), "the state of these units of work is unknown"
+			row[1], row[2], row[3] = "gone since "+message.Stamp(p.Gone), formatMap(p.Units, "%s: %d or more"), "the state of these units of work is unknown"
 		}
 		rows = append(rows, row)
 	}
@@ -173,7 +173,7 @@ rule with the values that its conditions read. It calls the functions that proce
 			if err != nil {
 				return err
 			}
-			return withVersionSets(cmd.Context(), client, &commonFlags{}, func(l *lines.Lines) error {
+			return withVersionSets(cmd.Context(), client, &commonFlags{}, func(l *versionset.Lines) error {
 				now, err := l.Line(cmd.Context(), args[0])
 				if err != nil {
 					return err
@@ -209,7 +209,7 @@ func newHistoryCommand(g *session.Globals) *cobra.Command {
 		Args:    usage.ExactArgs("LINE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return client.WithStore(cmd.Context(), func(s *store.Store, _ *connect.Connection) error {
-				all, err := s.History(cmd.Context(), lines.HistoryOf(args[0]))
+				all, err := s.History(cmd.Context(), versionset.HistoryOf(args[0]))
 				if err == nil && len(all) == 0 {
 					err = fmt.Errorf("version sets of %s: %w", args[0], line.ErrNoLine)
 				}
@@ -225,7 +225,7 @@ func newHistoryCommand(g *session.Globals) *cobra.Command {
 					err = errors.Join(err, parseErr)
 					if parseErr == nil {
 						_, text, _ := strings.Cut(summarizeVersionSets(now), fmt.Sprintf("revision %d  ", e.Revision))
-						rows = append(rows, []string{fmt.Sprint(e.Revision), view.Stamp(e.At), e.By, e.Note, text})
+						rows = append(rows, []string{fmt.Sprint(e.Revision), message.Stamp(e.At), e.By, e.Note, text})
 					}
 				}
 				printer.WriteTable(g.Out.Stdout, rows)

@@ -1,0 +1,260 @@
+package releases
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/exit"
+	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/session"
+	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/usage"
+	"github.com/bluegreen-go/bluegreen/internal/control/release"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+func newRollbackCommand(g *session.Globals) *cobra.Command {
+	r := newRunner(g.NewClient())
+	var isDryRun, isConditional bool
+	cmd := &cobra.Command{
+		Use: "rollback CHANNEL [RELEASE]", Short: "Take users off the new code by the quickest way, from any state",
+		Long: `This command reverts the last release of the channel, and first says how. While a colour still
+has the old code, that colour gets all traffic at once. Otherwise the command deploys the old code
+to one colour and gives it all traffic. Then it restores the other colour. It has no gates and no
+hold times, and works if the new code fails, hangs or is down.
+
+It deploys as the plan of that release says, with BLUE_GREEN_RESTORE=true, so run it where you
+run apply. It exits 0 when both colours have the old code, and 10 if new code still runs without a
+colour. If it is interrupted or a step has failed, run it again. A release that has deployed
+nothing ends even if its script fails again. In a release by hand, it shifts the traffic and
+deploys nothing.
+
+It executes that deployment only if this host has applied it, or if a plan or template in the
+working directory or in --plan has it. Otherwise it first shifts the traffic as far as it can, and
+then shows the text. A terminal asks, and --accept-commands accepts it.
+
+It also restores the configuration documents of the release. If one was edited after the release,
+it needs --force, which discards the edit. It needs --force too if a released service has got
+another version or has left the channel since then, or if Nacos has lost the channel's rules.
+
+In a pipeline, name the release: the command then refuses to revert another one. For an older
+release, it prints the versions that lead back. With --if-faulty, it leaves every other stop to
+an operator, and exits 0.`,
+		Example: `bluegreen rollback checkout --note "wrong totals"
+bluegreen rollback checkout --dry-run`,
+		Args: usage.RequireFirstArg("CHANNEL", 2),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return r.withReleaseRunner(cmd.Context(), func(s *store.Store, releases *release.Runner) error {
+				return (&rollback{r, s, releases, args[0], append(args, "")[1], isDryRun, isConditional}).execute(cmd.Context())
+			})
+		},
+	}
+	cmd.Flags().BoolVar(&isDryRun, "dry-run", false, "show what the rollback would do, and change nothing")
+	cmd.Flags().BoolVar(&isConditional, "if-faulty", false, "roll back only if a gate has aborted the release, or a deployment has failed")
+	r.addPlanFlags(cmd)
+	return r.bindCommand(cmd, session.RunReleaseFlags)
+}
+
+// rollback is one execution of the command.
+type rollback struct {
+	*runner
+	store    *store.Store
+	releases *release.Runner
+	channel  string
+	release  string // "": the last one
+	isDryRun bool
+	// isConditional means that only a faulty release is rolled back.
+	isConditional bool
+}
+
+func (r *rollback) execute(ctx context.Context) error {
+	rec, manual, err := readRelease(ctx, r.store, r.channel)
+	if errors.Is(err, record.ErrNoRelease) && r.isConditional {
+		return r.leaveUnchanged("it has had no release")
+	}
+	if err != nil {
+		return err
+	}
+	isAnother := r.release != "" && (manual != nil || rec.Release() != r.release)
+	switch {
+	case r.isConditional && isAnother:
+		return r.leaveUnchanged(r.release + " is not its last release")
+	case r.isConditional && (manual != nil || !rec.IsFaulty()):
+		return r.leaveUnchanged(fmt.Sprintf("no abort by a gate and no failed deployment needs a rollback; see \"bluegreen status %s\"", r.channel))
+	case isAnother:
+		return r.refuseOlderRelease(ctx)
+	case manual != nil:
+		return r.shiftByHand(ctx, manual)
+	case rec.State.Status == record.GivenUp && !rec.State.IsAbandoned:
+		return r.confirmOldCode(ctx, rec)
+	}
+	p, err := r.releases.PreviewRollback(ctx, r.channel)
+	if err == nil {
+		err = r.printPreview(p)
+	}
+	r.events.lastSkippedRevision = rec.Revision
+	switch {
+	case err != nil:
+		return err
+	case p.LacksCommand && (p.ShiftsFirst || rec.State.IsRollback()) && !p.Aborts && !r.isDryRun:
+		// The runner shifts the traffic as far as it can, and waits at the next deployment.
+	case p.LacksCommand:
+		return r.offerDeployment(ctx, rec, p)
+	case p.CannotDeploy != "":
+		return r.shiftWithoutDeployment(ctx, p)
+	case r.isDryRun:
+		return nil
+	}
+	rec, err = r.releases.Submit(ctx, r.channel, record.Rollback, r.client.Note)
+	if isInProgress := errors.Is(err, record.ErrIllegal) && rec.State.IsRollback(); err != nil && !isInProgress {
+		return err
+	}
+	if p.Aborts && rec.State.RestoresSecondColor() {
+		r.printChangedSteps(ctx)
+	}
+	if rec.State.Status == record.Aborting && rec.ParsedPlan().Deploy.Controller != nil { // the controller may be down
+		if _, err := r.releases.Abort(ctx, r.channel, r.client.Note); err != nil && !errors.Is(err, record.ErrIllegal) {
+			r.client.Out.Logf("%v\n", err)
+		}
+	}
+	if err := r.runToEnd(ctx, r.store, r.releases, r.channel); !errors.Is(err, exit.ErrReleaseGivenUp) {
+		return err
+	}
+	if ended, err := r.releases.Get(ctx, r.channel); err == nil { // the result is printed, and the next release may have begun
+		return checkAllStopped(ended)
+	}
+	return nil
+}
+
+// refuseOlderRelease returns the error for a release that is not the last one, with the plan that undoes it.
+func (r *rollback) refuseOlderRelease(ctx context.Context) error {
+	remedy := fmt.Sprintf("see \"bluegreen status %s\"", r.channel)
+	if older, err := r.releases.Find(ctx, r.channel, r.release); err == nil && older.WayBack() != "" {
+		remedy = "to undo it, apply a plan with " + older.WayBack()
+	} else if errors.Is(err, record.ErrNoRelease) {
+		remedy += "; to take one service back, apply a plan with its old version in deploy.versions"
+	}
+	return fmt.Errorf("rollback: %w: %s is not the last release of channel %s; nothing was changed; %s", record.ErrIllegal, r.release, r.channel, remedy)
+}
+
+// leaveUnchanged says why --if-faulty rolls nothing back.
+func (r *rollback) leaveUnchanged(why string) error {
+	r.client.Out.Logf("%s: nothing was changed: %s\n", r.channel, why)
+	return nil
+}
+
+// printChangedSteps replaces a preview whose abort has become impossible before the rollback was stored.
+func (r *rollback) printChangedSteps(ctx context.Context) {
+	if p, err := r.releases.PreviewRollback(ctx, r.channel); err == nil { // the log shows the steps in any case
+		p.WhyNoAbort = "its processes have just ended, or their deployment has just begun"
+		_ = r.printPreview(p)
+	}
+}
+
+// confirmOldCode prints a release that has ended with the old code, unless a release by hand has followed.
+func (r *rollback) confirmOldCode(ctx context.Context, rec *record.Record) error {
+	doc, err := r.store.Document(ctx, r.channel)
+	if err != nil {
+		return err
+	}
+	if doc.Release.ByHand && !strings.HasPrefix(doc.Release.ID, rec.Release()) {
+		return fmt.Errorf("rollback: %w: channel %s has had a manual release since release %s; release the old version with a plan", record.ErrIllegal, r.channel, rec.Release())
+	}
+	return printReleaseState(r.client.Out, rec)
+}
+
+// shiftWithoutDeployment does the part of a rollback that needs no deployment, and returns an error
+// that says how to do the rest.
+func (r *rollback) shiftWithoutDeployment(ctx context.Context, p *release.RollbackPreview) error {
+	if err := r.abortIfPossible(ctx, p); err != nil {
+		return err
+	}
+	return r.newDeploymentError(p, fmt.Sprintf("run \"bluegreen rollback %s\" where you run apply", r.channel))
+}
+
+// offerDeployment is like shiftWithoutDeployment, but does the rest if an operator accepts the stored deployment.
+func (r *rollback) offerDeployment(ctx context.Context, rec *record.Record, p *release.RollbackPreview) error {
+	missing := r.missingCommands(rec, true)
+	if r.isDryRun {
+		if r.showMissing(missing); r.acceptsCommands {
+			return nil
+		}
+		return r.newDeploymentError(p, howToGive)
+	}
+	if !r.acceptsCommands { // users must not wait for an answer
+		if err := r.abortIfPossible(ctx, p); err != nil {
+			return err
+		}
+	}
+	r.client.Activity.Set("waiting for an answer", 0)
+	if !r.offer(ctx, missing) {
+		return r.newDeploymentError(p, howToGive)
+	}
+	r.release, r.isConditional = rec.Release(), false // this is decided, and another release may begin during the question
+	return r.execute(ctx)
+}
+
+func (r *rollback) abortIfPossible(ctx context.Context, p *release.RollbackPreview) (err error) {
+	if p.Aborts && !r.isDryRun {
+		_, err = r.releases.Abort(ctx, r.channel, r.client.Note)
+	}
+	return err
+}
+
+// newDeploymentError says why a rollback has ended before its deployment, and where the traffic is.
+func (r *rollback) newDeploymentError(p *release.RollbackPreview, remedy string) error {
+	reason, result := record.ErrIllegal, "nothing was changed"
+	if r.isDryRun && (p.Aborts || p.ShiftsFirst) {
+		result = "only the traffic would be shifted"
+	} else if p.Aborts {
+		reason, result = exit.ErrNeedsOperator, "all traffic is on the old code"
+	}
+	return fmt.Errorf("rollback: %w: the old code cannot be deployed from here: %s; %s; %s", reason, p.CannotDeploy, result, remedy)
+}
+
+func (r *rollback) shiftByHand(ctx context.Context, st *store.Status) error {
+	color, err := record.ColorToAbort(st)
+	if err != nil {
+		return err
+	}
+	p := &release.RollbackPreview{
+		Aborts: true, Lead: color, Actions: []string{fmt.Sprintf("shift all traffic to %s, which has the old code", color.Other())},
+		Warnings: []string{fmt.Sprintf("this release has no plan; deploy the old code to %s yourself, then run open, share and finish", color)},
+	}
+	if st.Channel.StageOf(color.Other()) == sdk.Out {
+		p.Warnings = append(p.Warnings, fmt.Sprintf("no process of %s has the new code yet; if you have begun to deploy it, stop that now", color.Other()))
+	}
+	if err := r.printPreview(p); err != nil || r.isDryRun {
+		return err
+	}
+	return abortByHand(ctx, r.client.Out, r.releases, st)
+}
+
+// printPreview prints what the rollback does: as the result of a dry run, and otherwise as progress.
+func (r *rollback) printPreview(p *release.RollbackPreview) error {
+	out := r.client.Out
+	printf := out.Logf
+	if r.isDryRun {
+		if printf = out.Printf; out.IsStructured() {
+			return out.Encode(p)
+		}
+	}
+	if p.WhyNoAbort != "" {
+		printf("%s: the old code must be deployed before it gets traffic, because %s\n", r.channel, p.WhyNoAbort)
+	}
+	printf("%s: steps of the rollback:\n", r.channel)
+	for i, action := range p.Actions {
+		printf("  %d. %s\n", i+1, action)
+	}
+	if r.isDryRun && p.Command != "" && !p.LacksCommand {
+		printf("commands:\n  %s\n", p.Command)
+	}
+	for _, warning := range p.Warnings {
+		printf("warning: %s\n", warning)
+	}
+	return nil
+}

@@ -1,0 +1,128 @@
+package releases
+
+import (
+	"context"
+	"fmt"
+	"sync"
+
+	"github.com/spf13/cobra"
+
+	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/connect"
+	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/exit"
+	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/input"
+	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/printer"
+	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/session"
+	"github.com/bluegreen-go/bluegreen/internal/control/plan"
+	"github.com/bluegreen-go/bluegreen/internal/control/release"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
+	"github.com/bluegreen-go/bluegreen/internal/control/status/timeline"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/rocketmq/handover"
+)
+
+// runner connects a command to the [release.Runner] of releases, and prints its progress.
+type runner struct {
+	conn            *connect.Connection // set while the store is open
+	client          *session.Client
+	events          *eventLog
+	shouldFailFast  bool // see [release.WithFailFast]
+	acceptsCommands bool
+	planFile        string // has commands that this host may execute
+	configFiles     map[string]string
+	advise          func(record.Change) // set during runToEnd
+}
+
+func newRunner(client *session.Client) *runner {
+	return &runner{client: client, events: &eventLog{log: printer.Log{Out: client.Out.Stderr}}}
+}
+
+// bindCommand adds the flags of the commands that run a release. Without --verbose, such a command prints
+// one line for each event.
+func (r *runner) bindCommand(cmd *cobra.Command, flags session.Flags) *cobra.Command {
+	cmd.Flags().BoolVarP(&r.events.isVerbose, "verbose", "v", false, "show each publish and each wait, not only the steps")
+	cmd.Flags().BoolVar(&r.shouldFailFast, "fail-fast", false, "exit 10 when the release is aborted or has failed, instead of waiting for an operator")
+	runCommand := cmd.RunE
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		r.client.OnlyUrgentEvents = !r.events.isVerbose
+		return runCommand(cmd, args)
+	}
+	return r.client.Bind(cmd, flags)
+}
+
+// forStage returns a copy that uses the Nacos of a stage.
+func (r *runner) forStage(s *input.Stage) *runner {
+	r.events.lastSkippedRevision = 0 // each stage has its own revisions
+	return &runner{client: r.client.ForStage(s.Nacos), events: r.events, shouldFailFast: r.shouldFailFast, acceptsCommands: r.acceptsCommands, configFiles: s.ConfigFiles}
+}
+
+// withReleaseRunner connects to Nacos, calls f, and disconnects.
+func (r *runner) withReleaseRunner(ctx context.Context, f func(s *store.Store, releases *release.Runner) error) error {
+	r.readPlanFile()
+	return r.client.WithStore(ctx, func(s *store.Store, conn *connect.Connection) error {
+		r.conn = conn
+		return f(s, release.NewRunner(s, release.WithAuthor(r.client.Author), release.WithFailFast(r.shouldFailFast), release.WithLogger(r.client.Out.Logger()),
+			release.WithMigration(handover.Migrate), release.WithHostChecks(), release.WithCommands(r.client.Commands), release.WithEventObserver(r.events.logEvent),
+			release.WithObserver(r.logChange), release.WithGateObserver(r.events.logGate), r.client.ConfigFilesOption(r.configFiles)))
+	})
+}
+
+func (r *runner) logChange(c record.Change) {
+	endsCommand := r.shouldFailFast && (c.Status == record.Failed || c.Status == record.Aborted) // its result has the advice
+	isStop := exit.WaitsForOperator(c.Status) || c.Input == record.Fail
+	if r.events.logChange(c) && isStop && !endsCommand && r.advise != nil {
+		r.advise(c)
+	}
+	r.client.Activity.Set("the release is "+string(c.Status), 0)
+}
+
+// logAdvice prints the cause and the next action after a stop, and the work that an abort has not stopped. Before the
+// acceptance, it prints the verdict on each service.
+func (r *runner) logAdvice(ctx context.Context, releases *release.Runner, channel string, c record.Change) {
+	rec, err := releases.Get(ctx, channel)
+	if err != nil || rec.Revision != c.Revision {
+		return
+	}
+	t := timeline.Of(rec, timeline.Input{})
+	if rec.State.Status == record.Waiting && rec.Step().Phase == plan.Verifying {
+		printer.WriteServices(r.client.Out.Stderr, t.Services)
+	}
+	printer.WriteCause(r.client.Out.Stderr, rec)
+	printer.WriteFact(r.client.Out.Stderr, "warning", rec.RemainingWorkText())
+	printer.WriteFact(r.client.Out.Stderr, "next", t.Next.Text(channel))
+	printer.WriteFixHint(r.client.Out.Stderr, rec)
+	if t.Next.Command != "" {
+		r.client.Out.Logf("this command keeps running; type the next one in another terminal\n")
+	}
+}
+
+// runToEnd runs the stored release of a channel, and prints the result. With --on-publish, the
+// proxy also follows the publishes of other operators during that time.
+func (r *runner) runToEnd(ctx context.Context, s *store.Store, releases *release.Runner, channel string) error {
+	r.advise = func(c record.Change) { r.logAdvice(ctx, releases, channel, c) }
+	followCtx, stopFollowing := context.WithCancel(ctx)
+	live := newLiveView(s, channel)
+	r.client.Activity.SetDescriber(func(isTerminal bool) string { return live.describe(followCtx, isTerminal) })
+	var following sync.WaitGroup
+	if r.client.OnPublish != "" {
+		following.Go(func() { session.RunHookOnChanges(followCtx, r.client.Out, s, channel) })
+	}
+	awaitOffer := r.offerWhileRunning(followCtx, releases, channel)
+	rec, err := releases.Run(ctx, channel)
+	stopFollowing()
+	awaitOffer()
+	following.Wait()
+	r.client.Activity.Stop()
+	if err != nil && ctx.Err() != nil {
+		return fmt.Errorf("%w\n%s", context.Cause(ctx), releases.AnnounceInterruption(ctx, channel))
+	} else if err != nil {
+		return err
+	}
+	b := readBoard(ctx, s, rec)
+	if b.Release.Revision != rec.Revision { // the exit code is that of the stop, whatever operators have done since
+		b = boardOfRecord(rec)
+	}
+	if r.events.hasSaid(b.Timeline.Reason) {
+		b.Timeline.Reason = ""
+	}
+	return printRelease(r.client.Out, b, r.events.isVerbose)
+}

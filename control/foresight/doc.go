@@ -1,9 +1,0 @@
-// Package foresight is for tools: it previews the effects of a plan before it is applied.
-//
-// This package is stable: it stays compatible, and still gets new features.
-//
-// [Documents] returns the rules that a release publishes. It uses the same functions as the release
-// itself. [Look] returns the timeline and the risks. [Simulate] sends requests through the
-// documents, with the functions that processes use to decide. The package accesses neither files
-// nor the network.
-package foresight

@@ -1,9 +1,0 @@
-package foresight
-
-import (
-	"testing"
-
-	"github.com/bluegreen-go/bluegreen/internal/test/leakcheck"
-)
-
-func TestMain(m *testing.M) { leakcheck.Main(m) }

@@ -1,9 +1,0 @@
-// Package metrics is for tools: it exports the state of channels and releases to Prometheus. It
-// reads the documents in Nacos and the reports of the processes there.
-//
-// This package is stable: it stays compatible, and still gets new features.
-//
-// An [Exporter] is an [net/http.Handler] for /metrics. It reads Nacos during a scrape, at most once
-// every five seconds for any number of scrapes. Between scrapes it does nothing. The metrics that
-// the services measure themselves are in package tracing.
-package metrics

@@ -1,8 +1,0 @@
-package lease
-
-import "github.com/bluegreen-go/bluegreen/control/internal/message"
-
-// Texts of errors.
-var (
-	textInRunners = message.Declare("lease.in-runners", "runners of %s: %w")
-)

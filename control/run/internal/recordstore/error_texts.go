@@ -1,8 +1,0 @@
-package recordstore
-
-import "github.com/bluegreen-go/bluegreen/control/internal/message"
-
-// Texts of errors.
-var (
-	textInRecordRevision = message.Declare("recordstore.in-record-revision", "release of %s: revision %d: %w")
-)

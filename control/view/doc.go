@@ -1,9 +1,0 @@
-// Package view is for tools: it prepares channels, releases, routing decisions and jobs for display.
-// The command and the panel both take a channel's state, measured share and verdict from a [Board].
-//
-// This package is stable: it stays compatible, and still gets new features.
-//
-// A [Watcher] reads the current state of a channel, and an [Explainer] explains the routing of a
-// call with the functions that processes use. [Compare] returns the difference between two
-// documents. Each read of a channel's state also reads the reports of all processes once.
-package view

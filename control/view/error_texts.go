@@ -1,9 +1,0 @@
-package view
-
-import "github.com/bluegreen-go/bluegreen/control/internal/message"
-
-// Texts of errors.
-var (
-	textMissingButLost = message.Declare("view.missing-but-lost", "%w, but %w")
-	textNoCaller       = message.Declare("view.no-caller", "no process of service %q sends reports%s")
-)

@@ -1,9 +1,0 @@
-package view
-
-import (
-	"testing"
-
-	"github.com/bluegreen-go/bluegreen/internal/test/leakcheck"
-)
-
-func TestMain(m *testing.M) { leakcheck.Main(m) }

@@ -1,9 +1,0 @@
-package state
-
-import "github.com/bluegreen-go/bluegreen/control/internal/message"
-
-// Texts of errors.
-var (
-	textAlreadyEnded = message.Declare("operation.already-ended", "stop: %w: the operation has already ended")
-	textStoppedBy    = message.Declare("operation.stopped-by", "%w by %s")
-)

@@ -1,7 +1,0 @@
-// Package conformance is for tools: it contains the test suite that ensures that the server of
-// devstack/rocketmq behaves like a real RocketMQ: [Run] passes against both. The suite uses
-// rocketmq-client-go v2 as a service does. For answers that this client hides, it sends its own
-// frames. It was run against RocketMQ 5.3.3 with a name server and a broker named broker-a.
-//
-// This package is stable: it stays compatible, and still gets new features.
-package conformance

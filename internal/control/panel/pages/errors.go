@@ -1,0 +1,93 @@
+package pages
+
+import (
+	"errors"
+	"net/http"
+
+	"github.com/bluegreen-go/bluegreen/internal/control/panel/render"
+	"github.com/bluegreen-go/bluegreen/internal/control/panel/state"
+	"github.com/bluegreen-go/bluegreen/internal/control/release"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
+	"github.com/bluegreen-go/bluegreen/internal/control/status"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/control/store/transition"
+	"github.com/bluegreen-go/bluegreen/internal/message"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// Errors of actions that [Writer.ShowActionError] knows.
+var (
+	// ErrBadInput is returned for a form with a value that the page does not offer.
+	ErrBadInput = message.Declare("form.bad-input", "invalid form value").NewError()
+	// ErrPlanForbidden is returned for a plan that the user may not begin.
+	ErrPlanForbidden = message.Declare("form.plan-forbidden", "the user may not begin a plan that executes commands or sends requests").NewError()
+	// ErrUnapproved is returned for a form that would give a service to a stored script without approval.
+	ErrUnapproved = message.Declare("form.unapproved", "services without approval").NewError()
+	// ErrChannelForbidden is returned for a form that concerns a channel outside the user's role.
+	ErrChannelForbidden = message.Declare("form.channel-forbidden", "the user may not operate the channel").NewError()
+)
+
+// Failure is the data of an error page.
+type Failure struct {
+	Text         string // the name of a text in package i18n
+	Cause        error  // nil if Text says everything
+	NewerChanges []message.Message
+	ReturnURL    string
+}
+
+// ShowError writes an error page.
+func (pw *Writer) ShowError(w http.ResponseWriter, r *http.Request, status int, text string) {
+	pw.ShowErrorDetails(w, r, status, Failure{Text: text})
+}
+
+// ShowErrorDetails writes an error page with details.
+func (pw *Writer) ShowErrorDetails(w http.ResponseWriter, r *http.Request, status int, f Failure) {
+	v := pw.Views(r)
+	if f.Text != "" {
+		f.Text = v.Text(f.Text)
+	}
+	pw.Show(w, r, status, "failure", f, Layout{Title: v.Text("error.title")})
+}
+
+// ShowActionError writes the error page of a refused action. If the channel has changed since the user's
+// page was rendered, the page lists the changes.
+func (pw *Writer) ShowActionError(w http.ResponseWriter, r *http.Request, err error) {
+	err = status.ExplainMissing(r.Context(), pw.store, r.PathValue("channel"), err)
+	f := Failure{Text: "error.failed", Cause: err, ReturnURL: render.ChannelPath(r.PathValue("channel"))}
+	status := http.StatusConflict
+	moved, isMoved := errors.AsType[*release.MovedError](err)
+	_, forbidden := errors.AsType[*transition.RuleError](err)
+	switch {
+	case isMoved:
+		f.Text, f.Cause, f.NewerChanges = "error.moved", nil, moved.Messages()
+	case errors.Is(err, sdk.ErrConflict):
+		f.Text = "error.conflict"
+	case errors.Is(err, ErrChannelForbidden):
+		f.Text, f.ReturnURL, status = "error.role", "/", http.StatusForbidden
+	case errors.Is(err, ErrUnapproved):
+		f.Text, status = "begin.unapproved", http.StatusForbidden
+	case errors.Is(err, release.ErrUnchanged):
+		f.Text = "error.unchanged"
+	case errors.Is(err, ErrPlanForbidden):
+		f.Text, f.Cause, status = "begin.barred", nil, http.StatusForbidden
+	case errors.Is(err, record.ErrIllegal), errors.Is(err, record.ErrRuns), errors.Is(err, store.ErrOperatorRequired), errors.Is(err, record.ErrNoRelease), errors.Is(err, release.ErrNoReason), forbidden:
+		f.Text = "error.illegal"
+	case errors.Is(err, ErrBadInput):
+		status = http.StatusBadRequest
+	case errors.Is(err, sdk.ErrTooLarge):
+		status = http.StatusRequestEntityTooLarge
+	case errors.Is(err, state.ErrBusy):
+		f.Text = "error.busy"
+	case errors.Is(err, store.ErrNotFound):
+		f.Text, status = "error.channel", http.StatusNotFound
+		f.ReturnURL = "/"
+	default:
+		status = http.StatusBadGateway
+	}
+	pw.ShowErrorDetails(w, r, status, f)
+}
+
+// NotFound writes the error page for an unknown path.
+func (pw *Writer) NotFound(w http.ResponseWriter, r *http.Request) {
+	pw.ShowError(w, r, http.StatusNotFound, "error.missing")
+}

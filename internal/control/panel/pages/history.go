@@ -1,0 +1,102 @@
+package pages
+
+import (
+	"cmp"
+	"html/template"
+	"mime"
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/bluegreen-go/bluegreen/internal/control/panel/auth"
+	"github.com/bluegreen-go/bluegreen/internal/control/panel/render"
+	"github.com/bluegreen-go/bluegreen/internal/control/panel/state"
+	"github.com/bluegreen-go/bluegreen/internal/control/release"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
+	"github.com/bluegreen-go/bluegreen/internal/control/status"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/control/store/transition"
+)
+
+// HistoryHandler serves the earlier documents and releases of a channel.
+type HistoryHandler struct {
+	Writer     *Writer
+	Store      *store.Store
+	Poller     *state.Poller
+	Operations *state.Operations
+}
+
+// historyRow is a document in the history of a channel.
+type historyRow struct {
+	status.Audited
+	Diff      []render.DiffLine
+	ShareText string
+	IsCurrent bool
+	MayUndo   bool // the user may undo to this revision
+}
+
+type historyView struct {
+	Releases    []record.Summary
+	Channel     string
+	AbortButton template.HTML
+	Rows        []historyRow
+}
+
+// Show shows the history of a channel.
+func (h *HistoryHandler) Show(w http.ResponseWriter, r *http.Request) {
+	name := r.PathValue("channel")
+	doc, err := h.Store.Document(r.Context(), name)
+	if err != nil {
+		h.Writer.ShowActionError(w, r, err)
+		return
+	}
+	all, err := status.History(r.Context(), h.Store, name)
+	releases, listErr := release.NewRunner(h.Store).Releases(r.Context(), name)
+	if err := cmp.Or(err, listErr); err != nil {
+		h.Writer.ShowErrorDetails(w, r, http.StatusBadGateway, Failure{Text: "error.nacos", Cause: err})
+		return
+	}
+	v := h.Writer.Views(r)
+	out := historyView{Channel: name, Releases: translateResults(v, releases)}
+	k := newPageKey(r, render.PageChannels)
+	if c := h.Poller.RecentSnapshot(r.Context(), k.PollSubjects(), nil).Channel(name); c != nil {
+		out.AbortButton = v.AbortButton(k.Role, c, h.Operations.ForChannel(name))
+	}
+	for _, e := range slices.Backward(all) {
+		row := historyRow{Audited: e, Diff: render.DiffLines(e.Changes()), IsCurrent: e.Revision == doc.Revision}
+		if ch, err := e.Channel(); err == nil {
+			row.ShareText = v.ShareText(ch)
+			_, err := transition.Undo(doc.Channel, ch)
+			row.MayUndo = err == nil && !transition.HaveSameRules(doc.Channel, ch) && k.Role >= auth.Admin
+		}
+		out.Rows = append(out.Rows, row)
+	}
+	h.Writer.Show(w, r, http.StatusOK, "page-history", out, Layout{Title: v.Text("history.title", name), NavEntry: render.PageChannels, Channel: name})
+}
+
+// translateResults translates the results of the releases in place, and returns the list.
+func translateResults(v *render.Views, all []record.Summary) []record.Summary {
+	for i := range all {
+		status := cmp.Or(string(all[i].Status), all[i].Result)
+		all[i].Result = v.Text("status." + strings.ReplaceAll(status, " ", "-"))
+	}
+	return all
+}
+
+// DownloadReport sends the report of a release as a Markdown file.
+func (h *HistoryHandler) DownloadReport(w http.ResponseWriter, r *http.Request) {
+	rec, err := release.NewRunner(h.Store).Find(r.Context(), r.PathValue("channel"), r.PathValue("release"))
+	var earlier []*record.Record
+	if err == nil {
+		earlier, err = release.NewRunner(h.Store).EarlierAttempts(r.Context(), rec)
+	}
+	if err != nil {
+		h.Writer.ShowActionError(w, r, err)
+		return
+	}
+	report := status.ReadReport(r.Context(), h.Store, rec)
+	report.AddAttempts(earlier)
+	w.Header().Set("Content-Type", "text/markdown; charset=utf-8")
+	w.Header().Set("Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": rec.Channel + "-" + rec.Release() + ".md"}))
+	_, _ = w.Write([]byte(report.Markdown())) //nolint:gosec // a download, not HTML; the client may have disconnected
+}

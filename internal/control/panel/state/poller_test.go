@@ -1,0 +1,52 @@
+package state
+
+import (
+	"context"
+	"fmt"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// slowReportsBackend is a backend that takes two seconds to return the reports.
+type slowReportsBackend struct{ *store.Memory }
+
+func (s slowReportsBackend) Agents(ctx context.Context) ([]sdk.Report, error) {
+	time.Sleep(2 * time.Second)
+	return s.Memory.Agents(ctx)
+}
+
+// A slow round delays the next one only in a large system.
+func TestSlowPollDelaysTheNextOnlyInLargeSystem(t *testing.T) {
+	for processes, want := range map[int]time.Duration{4: time.Second, 400: 18 * time.Second} {
+		synctest.Test(t, func(t *testing.T) {
+			memory := store.NewMemory()
+			doc, err := store.New(memory).Create(t.Context(), "checkout", []string{"order"})
+			if err != nil {
+				t.Fatal(err)
+			}
+			for i := range processes {
+				memory.PutAgent(sdk.Report{
+					Identity: sdk.Identity{Service: "order", Color: sdk.Blue, Boot: fmt.Sprint(i)}, At: time.Now(),
+					Channels: []sdk.ChannelReport{{Channel: doc.Name, Revision: doc.Revision, Hash: doc.Hash, Converged: doc.Revision}},
+				})
+			}
+			p := NewPoller(store.New(slowReportsBackend{memory}), time.Second, Sources{})
+			p.RequestSubjects(SubjectChannel + "checkout")
+			ctx, cancel := context.WithCancel(t.Context())
+			defer cancel()
+			var rounds []*Snapshot
+			p.Run(ctx, func(s *Snapshot) {
+				if rounds = append(rounds, s); len(rounds) == 2 {
+					cancel()
+				}
+			})
+			if got := rounds[1].StartedAt.Sub(rounds[0].EndedAt); got != want {
+				t.Errorf("%d processes: got a pause of %s, want %s", processes, got, want)
+			}
+		})
+	}
+}

@@ -1,0 +1,56 @@
+package preview
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/bluegreen-go/bluegreen/internal/control/plan"
+	"github.com/bluegreen-go/bluegreen/internal/control/response"
+	"github.com/bluegreen-go/bluegreen/internal/message"
+)
+
+var (
+	textSkips       = message.Declare("skips.forecast", "the release %s")
+	textSkipsIfDown = message.Declare("skips.if-down", "skips the baseline and the load test if it deploys a service that is down, and the ramp too if both colours are down (no report from a colour of %s)")
+)
+
+// SkipsMessage returns Skips in the form that the panel translates.
+func (f *Forecast) SkipsMessage() message.Message { return f.skipsMessage.OrText(f.Skips) }
+
+// addSkips says which safety steps the release would skip.
+func (f *Forecast) addSkips(p *plan.Plan, e Estate) {
+	skipped := message.Join(response.SkippedByPlan(p), paceOf(p, e).SkippedByTraffic(), skippedByFix(p, e))
+	if !skipped.IsZero() {
+		f.skipsMessage = textSkips.New(skipped)
+		f.Skips = f.skipsMessage.String()
+	}
+}
+
+// replacesRelease reports whether a new release would continue from an unfinished one.
+func (e Estate) replacesRelease() bool {
+	return e.Channel != nil && e.Processes != nil && e.Channel.IsActive()
+}
+
+// skippedByFix names the steps that the release would skip because users are waiting for it.
+func skippedByFix(p *plan.Plan, e Estate) message.Message {
+	if e.Channel == nil || e.Processes == nil {
+		return message.Message{}
+	}
+	if e.replacesRelease() {
+		return response.SkippedByReplacement(e.Channel.Release.ID)
+	}
+	silent := slices.DeleteFunc(slices.Clone(e.Channel.Services), func(service string) bool {
+		count := e.Processes[service]
+		return min(count.Blue, count.Green) > 0 || slices.Contains(p.Add, service)
+	})
+	if len(silent) == 0 {
+		return message.Message{}
+	}
+	skipped, changed := textSkipsIfDown.New(strings.Join(silent, ", ")), changedServices(p, e)
+	isSilent := func(service string) bool { return slices.Contains(silent, service) }
+	if !slices.ContainsFunc(changed, isSilent) {
+		return skipped
+	}
+	healthy := slices.DeleteFunc(changed, func(service string) bool { return isSilent(service) || slices.Contains(p.Remove, service) })
+	return message.Join(skipped, response.MaySkipWithFix(healthy))
+}

@@ -1,0 +1,67 @@
+package record
+
+import (
+	"github.com/bluegreen-go/bluegreen/internal/control/fleet/counts"
+	"github.com/bluegreen-go/bluegreen/internal/control/verdict"
+	"github.com/bluegreen-go/bluegreen/internal/control/verdict/cause"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// RecordCause sets [Facts.Cause] from the counts that have led to a stop. h is the last verdict, or nil.
+func (r *Record) RecordCause(table counts.Table, h *verdict.Health) {
+	var suspect cause.Suspect
+	if h != nil && len(h.Findings) > 0 && (h.State == verdict.Worse || h.State == verdict.Different) {
+		suspect = suspectOf(h.Findings[0])
+	}
+	r.Facts.Cause = r.findCause(table, suspect)
+}
+
+// suspectOf reads the documented values of [verdict.Finding.Measure] and [verdict.Finding.Of].
+func suspectOf(f verdict.Finding) cause.Suspect {
+	s := cause.Suspect{Service: f.Service, Operation: f.Operation, IsSlow: f.Limit > 0 || f.Measure == "duration"}
+	switch f.Measure {
+	case "":
+		s.HasBadResults = !s.IsSlow && f.Of != "logs" && f.Of != "processes"
+	case "answer", "outcome", "new", "referred", "brake", "canceled":
+		s.HasBadResults = true
+	}
+	return s
+}
+
+// CompleteCause improves [Facts.Cause] with the reports after a drain, which have all requests of the colour. It also
+// finds the cause if an operator has stopped the release.
+func (r *Record) CompleteCause(reports []sdk.Report) {
+	var suspect cause.Suspect
+	if c := r.Facts.Cause; c != nil {
+		suspect = cause.Suspect{Service: c.Service, Operation: c.Operation, HasBadResults: c.Symptom != cause.Other}
+	}
+	if found := r.findCause(counts.Read(r.Channel, reports), suspect); found.Improves(r.Facts.Cause) {
+		r.Facts.Cause = found
+	}
+}
+
+func (r *Record) findCause(table counts.Table, suspect cause.Suspect) *cause.Cause {
+	newCode := sdk.Neutral
+	for _, color := range sdk.Colors {
+		if r.Code.Of(color).Runs != OldCode && r.Code.Of(color.Other()).Runs == OldCode {
+			newCode = color
+		}
+	}
+	found := cause.Find(table, newCode, suspect)
+	if found == nil {
+		return nil
+	}
+	for i, e := range found.Examples {
+		if e.Trace == cause.Sampled {
+			found.Examples[i].Link = r.plan.TraceLink(e.ID)
+		}
+	}
+	return found
+}
+
+// dropOutdatedCause removes the cause when the release goes forward again.
+func (r *Record) dropOutdatedCause() {
+	if !r.State.isGoingBack() && r.State.Why == "" {
+		r.Facts.Cause = nil
+	}
+}

@@ -1,0 +1,50 @@
+package record
+
+import (
+	"strings"
+	"testing"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/bluegreen-go/bluegreen/internal/control/fleet/counts"
+	"github.com/bluegreen-go/bluegreen/internal/control/plan"
+	"github.com/bluegreen-go/bluegreen/internal/report/outcome"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+func TestSampledTracesLinkToTheViewerThatEarlierVersionsDoNotSee(t *testing.T) {
+	text := planHead + "deploy: {manual: true}\ntraceURL: https://traces.example/{traceId}\n"
+	p, err := plan.Parse(text)
+	if err != nil {
+		t.Fatal(err)
+	}
+	key := outcome.Key{Color: outcome.Color(sdk.Blue), Name: "Place"}
+	totals := outcome.Totals{
+		Operations: []outcome.Operation{{Key: key, Marks: []outcome.MarkTally{
+			{Mark: outcome.Mark{Kind: outcome.Ended}, Tally: outcome.Tally{Earlier: 100, Recent: 20}},
+			{Mark: outcome.Mark{Kind: outcome.Failed}, Tally: outcome.Tally{Recent: 20}},
+		}}},
+		Examples: []outcome.ExampleSet{{Key: key, Result: outcome.ResultMark("500", true), Examples: []outcome.Example{
+			{Trace: outcome.Trace{ID: [16]byte{1}, State: outcome.Unsampled}}, {Trace: outcome.Trace{ID: [16]byte{2}, State: outcome.Sampled}},
+		}}},
+	}
+	rec := Begun(p, text, "")
+	reports := []sdk.Report{{Identity: sdk.Identity{Service: "order"}, Channels: []sdk.ChannelReport{{Channel: rec.Channel, Totals: totals.Text()}}}}
+	rec.RecordCause(counts.Read(rec.Channel, reports), nil)
+	rec.CompleteCause(nil) // the process has crashed
+	stored, err := rec.Render()
+	if err == nil {
+		rec, err = Parse(rec.Channel, stored)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	want := "https://traces.example/02" + strings.Repeat("0", 30)
+	if c := rec.Facts.Cause; c == nil || len(c.Examples) != 2 || c.Examples[0].Link != want || c.Examples[1].Link != "" {
+		t.Errorf("got %+v, want the link %s only for the sampled trace", c, want)
+	}
+	var s storedRecord
+	if err := yaml.Unmarshal([]byte(stored), &s); err != nil || strings.Contains(s.Plan+s.WrittenPlan+s.CompletePlan+s.LatestPlan, "traceURL") || rec.plan.TraceURL == "" {
+		t.Errorf("got %v, want the field only in the newest plan:\n%s", err, stored)
+	}
+}

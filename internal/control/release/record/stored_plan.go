@@ -1,0 +1,63 @@
+package record
+
+import (
+	"cmp"
+
+	"github.com/bluegreen-go/bluegreen/internal/control/plan"
+)
+
+// A record has an index into the steps of its plan, so the steps must never change. The document therefore has the plan
+// with its defaults written out, which each version reads in the same way, and the user's text next to it.
+
+// storedPlan is the plan as the document has it. It is zero until the record is first rendered or parsed.
+type storedPlan struct {
+	text  string
+	given givenPlan
+}
+
+// givenPlan has what the stored plan does not say. It is zero in a document that version 0.9.0 has written last.
+type givenPlan struct {
+	Text       string          `yaml:"givenPlan,omitempty"`
+	Supplement plan.Supplement `yaml:"planSupplement,flow,omitempty"`
+}
+
+// writeDefaults gives a new record its stored plan.
+func (r *Record) writeDefaults() error {
+	if r.storedPlan.text != "" {
+		return nil
+	}
+	text, err := plan.WriteDefaults(r.Plan, r.Stage)
+	r.storedPlan = storedPlan{text, givenPlan{r.Plan, r.plan.Supplement()}}
+	return err
+}
+
+// dropCopies makes the document of a large plan as small as version 0.9.0 made it. It drops the user's text, and the
+// default of verify.witness, for which each version stores a second copy of the plan.
+func (r *Record) dropCopies() {
+	r.storedPlan.given.Text = ""
+	if r.storedPlan.given.Supplement.ForbidsWitness {
+		r.storedPlan.text = withoutWitness(r.storedPlan.text)
+	}
+}
+
+func withoutWitness(text string) string {
+	if shorter, isFound := withoutFields(text, fieldsAfter040); isFound {
+		return shorter
+	}
+	return text
+}
+
+// restoreGivenPlan replaces the stored plan in the field Plan by the user's text.
+func (r *Record) restoreGivenPlan(given givenPlan) {
+	r.storedPlan = storedPlan{r.Plan, given}
+	r.Plan = cmp.Or(given.Text, r.Plan)
+}
+
+// BeganWith reports whether the release has begun with this text of a plan.
+func (r *Record) BeganWith(text string) bool {
+	if text == r.Plan || r.storedPlan.given.Text != "" {
+		return text == r.Plan
+	}
+	stored, err := plan.WriteDefaults(text, r.Stage) // version 0.9.0 drops the user's text when it changes the record
+	return err == nil && (stored == r.Plan || withoutWitness(stored) == r.Plan)
+}

@@ -1,0 +1,190 @@
+package release
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/internal/control/release/clock"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/lease"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
+	"github.com/bluegreen-go/bluegreen/internal/control/status/timeline"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/message"
+)
+
+// UnattendedError reports that no living process runs a release. The release makes no progress
+// until an operator starts a process.
+type UnattendedError struct {
+	Channel, Release string
+	// Last is the newest heartbeat; nil if all processes have exited cleanly.
+	Last *lease.Heartbeat
+	// Unknown means that no process with heartbeats has run the release. A process of an earlier
+	// version, which writes no heartbeats, may run it.
+	Unknown bool
+	// Controller is the name in the plan's deploy.controller; "" if any process may run the release.
+	Controller string
+
+	isAborted bool // a runner would only wait for an operator
+}
+
+// Texts of an [UnattendedError].
+var (
+	textNoRunner        = message.Declare("runner.none", "no process runs release %s")
+	textRunnerUnknown   = message.Declare("runner.unknown", "no process has a heartbeat for release %s, but a process of an earlier version may run it")
+	textRunnerDead      = message.Declare("runner.dead", "no process runs release %s (last heartbeat: %s, %s)")
+	hintCheckController = message.Declare("runner.check-controller", "check that the controller of %s is running")
+	hintStartRunner     = message.Declare("runner.start-command", "to continue it: bluegreen run %s")
+	hintAfterAbort      = message.Declare("runner.after-abort", "to end it: bluegreen rollback %s; to try again: retry, then run")
+)
+
+// Error returns the reason and the command that continues the release.
+func (e *UnattendedError) Error() string { return e.Message().String() }
+
+// Message returns the text of the error in the form that the panel translates.
+func (e *UnattendedError) Message() message.Message {
+	reason := textNoRunner.New(e.Release)
+	switch {
+	case e.Unknown:
+		reason = textRunnerUnknown.New(e.Release)
+	case e.Last != nil:
+		reason = textRunnerDead.New(e.Release, e.Last.By, message.Stamp(e.Last.At))
+	}
+	if e.Controller != "" {
+		return message.Join(reason, hintCheckController.New(e.Controller))
+	}
+	if e.isAborted {
+		return message.Join(reason, hintAfterAbort.New(e.Channel))
+	}
+	return message.Join(reason, hintStartRunner.New(e.Channel))
+}
+
+// Attended returns an [UnattendedError] if the process that ran the release is dead or has exited,
+// and no other process has taken over. It returns nil if the release is over, or if a process of an
+// earlier version may run it. The age of a heartbeat is measured with the clock of this process.
+func (r *Runner) Attended(ctx context.Context, rec *record.Record) error {
+	err := r.checkHasRunner(ctx, rec, isHeartbeatRecent)
+	if unattended, ok := errors.AsType[*UnattendedError](err); ok && unattended.Unknown {
+		return nil
+	}
+	return err
+}
+
+// HasRunner reports whether a process with a recent heartbeat runs the release. Processes of earlier
+// versions have no heartbeat.
+func (r *Runner) HasRunner(ctx context.Context, rec *record.Record) (bool, error) {
+	err := r.checkHasRunner(ctx, rec, isHeartbeatRecent)
+	if _, unattended := errors.AsType[*UnattendedError](err); unattended {
+		return false, nil
+	}
+	return err == nil, err
+}
+
+func isHeartbeatRecent(h *lease.Heartbeat) bool { return time.Since(h.At) <= lease.HeartbeatTimeout }
+
+func (r *Runner) checkHasRunner(ctx context.Context, rec *record.Record, lives func(*lease.Heartbeat) bool) error {
+	if rec.State.Over() {
+		return nil
+	}
+	d, err := lease.Load(ctx, r.store, rec.Channel)
+	if err != nil {
+		return err
+	}
+	unattended := &UnattendedError{Channel: rec.Channel, Release: rec.Release(), Unknown: d.Release != rec.Release(), isAborted: rec.State.Status == record.Aborted}
+	if c := rec.ParsedPlan().Deploy.Controller; c != nil {
+		unattended.Controller = c.Name
+	}
+	if !unattended.Unknown {
+		for i := range d.Runners {
+			if lives(&d.Runners[i]) {
+				return nil
+			}
+		}
+		unattended.Last = d.NewestHeartbeat()
+	}
+	return unattended
+}
+
+// inputReadTimeout is how long a living runner may take to read the input of an operator.
+const inputReadTimeout = 10 * time.Second
+
+// AwaitTaken blocks until a process has read the present state of the release, which an operator
+// has changed with [Runner.Submit]. It returns an [UnattendedError] if no process reads it.
+func (r *Runner) AwaitTaken(ctx context.Context, rec *record.Record) error {
+	for began := time.Now(); ; {
+		err := r.checkHasRunner(ctx, rec, func(h *lease.Heartbeat) bool { return h.Revision >= rec.Revision })
+		unattended, isUnattended := errors.AsType[*UnattendedError](err)
+		if !isUnattended || unattended.Unknown || time.Since(began) >= inputReadTimeout {
+			return err
+		}
+		if now, err := r.Get(ctx, rec.Channel); err == nil && now.Revision > rec.Revision {
+			return nil
+		}
+		if err := clock.Sleep(ctx, min(r.pollInterval, time.Second)); err != nil {
+			return err
+		}
+	}
+}
+
+// Waits returns the condition that a process of the channel's release waits for, and the minimum
+// time left. It returns "" if no wait has a known end.
+func (r *Runner) Waits(ctx context.Context, channel string) (what string, left time.Duration, err error) {
+	m, left, err := r.WaitMessage(ctx, channel)
+	return m.String(), left, err
+}
+
+// WaitMessage is like [Runner.Waits], but returns the condition in the form that the panel translates.
+func (r *Runner) WaitMessage(ctx context.Context, channel string) (what message.Message, left time.Duration, err error) {
+	d, err := lease.Load(ctx, r.store, channel)
+	if err != nil {
+		return what, 0, err
+	}
+	if h := d.NewestHeartbeat(); h != nil && time.Since(h.At) > 2*lease.HeartbeatInterval && isHeartbeatRecent(h) {
+		return timeline.SilentRunner.New(time.Since(h.At).Round(time.Second)), time.Until(h.At.Add(lease.HeartbeatTimeout)), nil
+	}
+	var coded message.Message
+	_ = json.Unmarshal([]byte(d.WaitMessage), &coded) // without it, the text has no code
+	for _, h := range d.Runners {
+		if until := time.Until(h.Until); until > left {
+			what = coded.OrText(h.Wait)
+			left = until
+		}
+	}
+	return what, left, nil
+}
+
+// interruptionTimeout limits the reads of an interrupted runner, and then its messages. CI systems kill a
+// cancelled job after about ten seconds.
+const interruptionTimeout = 3 * time.Second
+
+// AnnounceInterruption returns a text for the operator after the context of [Runner.Run] has ended: where the
+// traffic is, whether another process watches it, and how to go on. If no runner is left, it also tells the
+// receivers of the plan. It works although ctx has ended.
+func (r *Runner) AnnounceInterruption(ctx context.Context, channel string) string {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), interruptionTimeout)
+	defer cancel()
+	rec, err := r.Get(ctx, channel)
+	if err != nil {
+		return fmt.Sprintf("the state of the release is unknown, and it may be left without a runner: %v\nnext: bluegreen status %s", err, channel)
+	}
+	in := timeline.Input{Now: time.Now(), IsUnattended: true}
+	if ch, err := r.client().Rules(ctx, channel); err == nil {
+		in.Status = &store.Status{Channel: ch}
+	}
+	t := timeline.Of(rec, in)
+	state := fmt.Sprintf("release %s is %s", rec.Release(), t.State)
+	if rec.State.Over() {
+		return state
+	}
+	state += " at " + t.Position()
+	traffic := cmp.Or(t.Traffic.String(), "the traffic split is unknown")
+	if hasRunner, _ := r.HasRunner(ctx, rec); hasRunner || r.isRunByController(rec) { // after an error, a needless message is better than none
+		return fmt.Sprintf("%s; %s\nanother process continues the release", state, traffic)
+	}
+	const danger = "no process runs the release, so nothing watches the traffic"
+	r.newNotifier(r.client()).Unattended(rec, "the last runner was interrupted: "+danger+"; "+traffic, t, interruptionTimeout)
+	return fmt.Sprintf("%s; %s\nnothing watches the traffic now\nnext: %s", state, traffic, t.Next.Text(channel))
+}

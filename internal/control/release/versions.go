@@ -1,0 +1,125 @@
+package release
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/bluegreen-go/bluegreen/internal/control/plan"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
+	"github.com/bluegreen-go/bluegreen/internal/control/status/timeline"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// PreviewServices returns what a plan would do to each service. If the channel has an unfinished release, the plan
+// counts as its replacement. The error wraps [record.ErrIllegal] if the release would be refused for its versions.
+// PreviewServices changes nothing.
+func (r *Runner) PreviewServices(ctx context.Context, text, stage string) (timeline.Services, error) {
+	rec, err := r.previewRecord(ctx, text, stage)
+	if err != nil {
+		return timeline.Services{}, err
+	}
+	return timeline.Of(rec, timeline.Input{}).Services, nil
+}
+
+// previewRecord returns the record with which a plan would begin, after the abort of a release that it replaces.
+func (r *Runner) previewRecord(ctx context.Context, text, stage string) (*record.Record, error) {
+	p, err := plan.ParseStage(text, stage)
+	if err != nil {
+		return nil, err
+	}
+	ch, err := r.client().Rules(ctx, p.Channel)
+	if err != nil {
+		return nil, err
+	}
+	last, err := r.client().Load(ctx, p.Channel, nil)
+	if err != nil && !errors.Is(err, record.ErrNoRelease) {
+		return nil, err
+	}
+	rec := record.Begun(p, text, stage)
+	if ch.IsActive() && !record.IsByHand(last, ch) {
+		if ch = ch.Clone(); !last.HasPassedVerification() {
+			ch.Stage = sdk.Both(sdk.Full).With(last.First(), sdk.Out)
+		}
+		rec.TakeOver(last, ch)
+	}
+	return rec, r.reader().RecordVersions(ctx, rec, last, ch)
+}
+
+// checkChangesCode returns an error if a release without changed documents has nothing to do.
+func checkChangesCode(rec *record.Record) error {
+	switch {
+	case rec.Replaces != nil, rec.Stage != "": // the next stage needs the release of this one
+	case rec.ParsedPlan().IsConfigOnly():
+		return textSameContent.NewError(rec.Channel, ErrUnchanged)
+	case rec.ChangesNoCode():
+		return textSameVersions.NewError(rec.Channel, ErrUnchanged)
+	}
+	return nil
+}
+
+// findDrift describes how the channel differs from the record of a completed release. A controller compares them itself.
+func (r *Runner) findDrift(ctx context.Context, rec *record.Record, st *store.Status) []string {
+	if rec.State.Status != record.Completed || rec.ParsedPlan().Deploy.Controller != nil {
+		return nil
+	}
+	found := rec.Drift(st)
+	if slices.ContainsFunc(st.Processes, func(p store.Process) bool { return p.Revision > st.Channel.Revision }) {
+		if err := r.store.CheckLost(ctx, rec.Channel); err != nil {
+			found = append(found, err.Error())
+		}
+	}
+	return found
+}
+
+// refuseDrift returns an error if a rollback without force would undo anything else than its release.
+func (r *Runner) refuseDrift(ctx context.Context, rec *record.Record, st *store.Status) error {
+	found := r.findDrift(ctx, rec, st)
+	if len(found) == 0 || r.store.Configs(rec.Channel).IsForced() {
+		return nil
+	}
+	byPlan := "to choose the versions yourself, apply a new plan"
+	if fields := rec.WayBack(); fields != "" {
+		byPlan += "; start from " + fields
+	}
+	return textChannelDrifted.NewError(record.Rollback, record.ErrIllegal, rec.Channel, rec.Release(), strings.Join(found, "\n  "), byPlan, rec.Channel)
+}
+
+// maxComparedReleases limits the archived releases that the preview of a rollback reads.
+const maxComparedReleases = 10
+
+// describeDoubtsAboutRollback names what a forced rollback of a completed release ignores, and the versions that it
+// installs although a release has taken them back. It leaves out what it cannot read.
+func (r *Runner) describeDoubtsAboutRollback(ctx context.Context, rec *record.Record) (lines []string) {
+	if rec.State.Status != record.Completed {
+		return nil
+	}
+	if r.store.Configs(rec.Channel).IsForced() {
+		if st, err := r.store.Status(ctx, rec.Channel); err == nil {
+			lines = r.findDrift(ctx, rec, st)
+		}
+	}
+	history := append(r.loadArchivedRecords(ctx, rec.Channel), rec)
+	for _, service := range rec.KnownServices() {
+		c := rec.ChangeOf(service)
+		if release := record.TakenBackBy(history, service, c.From); c.IsChanged && release != "" {
+			lines = append(lines, fmt.Sprintf("the rollback installs %s %s, which release %s has taken back", service, c.From, release))
+		}
+	}
+	return lines
+}
+
+// loadArchivedRecords returns the newest readable records of the archive, oldest first.
+func (r *Runner) loadArchivedRecords(ctx context.Context, channel string) (records []*record.Record) {
+	_, earlier, _ := r.loadReleases(ctx, channel)
+	for _, e := range slices.Backward(earlier[:min(len(earlier), maxComparedReleases)]) {
+		text, _ := r.store.Load(ctx, archiveSlotDataID(channel, e.Slot)) // an empty text is no record
+		if rec, err := record.Parse(channel, text); err == nil {
+			records = append(records, rec)
+		}
+	}
+	return records
+}

@@ -1,0 +1,210 @@
+// Package timeline is for tools that show a release: what happens now, how users fare, how long
+// the rest takes, and what an operator should do. It has only values. The pure functions run.Preview and
+// run.Record.Timeline compute them, and status.Board has the timeline of a running release.
+//
+// Texts have the type [message.Message]. Its method String returns the English text, and IsZero reports whether it is empty.
+package timeline
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/internal/control/plan"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/control/verdict"
+	"github.com/bluegreen-go/bluegreen/internal/control/verdict/cause"
+	"github.com/bluegreen-go/bluegreen/internal/message"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// Input is what is known apart from the plan and the record. Each field may be zero.
+type Input struct {
+	Now     time.Time
+	Status  *store.Status
+	Reports []sdk.Report
+	Health  *verdict.Health // the present comparison of the colours
+	// Traffic has the requests a second of each service. Without it, the reports and the record say how many there are.
+	Traffic map[string]float64
+	// Deployment is the time of one deployment in the last release. It applies until the release has measured its own.
+	Deployment time.Duration
+	// Wait is a wait of the runner with a known end, and WaitLeft the time until then.
+	Wait     message.Message
+	WaitLeft time.Duration
+	// Blocked is the result of release.Runner.Blocked.
+	Blocked Blocked
+	// IsUnattended means that no process runs the release.
+	IsUnattended bool
+}
+
+// Timeline is the account of one release at one time.
+type Timeline struct {
+	// State completes the sentence "the release is", and Reason says why it has stopped or turned back.
+	State  message.Message
+	Reason string
+	// ReasonText is Reason in the form that the panel translates.
+	ReasonText message.Message
+	// Steps has the past, the present and the coming steps. In a rollback, they are those of the rollback.
+	Steps []Step
+	// StepCount is the highest number of a step in the plan, or in the rollback.
+	StepCount int
+	// Until is the condition that the present step waits for. UntilLeft is the least time until then; 0: unknown.
+	Until     message.Message
+	UntilLeft time.Duration
+	// Blocked names the processes and gates that keep that condition from becoming true.
+	Blocked Blocked
+	// Left is the time until the end if each automatic hold ends as early as it may, and LeftAtMost if each lasts as
+	// long as it may. Neither includes waits for operators. Both are 0 while the release is stopped or looks for the
+	// cause of harm, and in its first seconds if the traffic is unknown.
+	Left, LeftAtMost time.Duration
+	// Assumes says which time these two assume for a deployment; zero if no deployment is left.
+	Assumes message.Message
+
+	// Share is the published split of new requests, and Traffic describes it. Both are zero without the rules.
+	Share   sdk.PerColor[int]
+	Traffic message.Message
+	Users   Users
+	// Services says from which version to which each service goes, and how it does.
+	Services Services
+	// Verdict is the verdict on the new code. It is "" if Reason has it, or if it is outdated or would mislead.
+	Verdict string
+	// VerdictText is Verdict in the form that the panel translates.
+	VerdictText message.Message
+	// Health is [Input.Health], but calls nothing healthy while users suffer.
+	Health *verdict.Health
+	// Suspicion is the operation behind the first finding of Health, with some of its requests. It is nil without a
+	// finding, and if the record has the cause of a stop.
+	Suspicion *cause.Cause
+
+	// Next is what an operator should do; zero if the release needs none. Others has the other possible commands.
+	Next   Action
+	Others []string
+	// LastChance warns that the old code is about to be replaced; zero if it is not.
+	LastChance message.Message
+	// Events has the history, oldest first.
+	Events []Event
+}
+
+// Present returns the step that is in progress or has stopped, and false if there is none.
+func (t *Timeline) Present() (Step, bool) {
+	i := slices.IndexFunc(t.Steps, func(s Step) bool { return s.Progress == Present })
+	if i < 0 {
+		return Step{}, false
+	}
+	return t.Steps[i], true
+}
+
+// Position returns the number and the title of the present step; "" if there is none.
+func (t *Timeline) Position() string {
+	s, ok := t.Present()
+	if !ok {
+		return ""
+	}
+	return fmt.Sprintf("step %d of %d: %s", s.Number, t.StepCount, s.Title)
+}
+
+// Step is a step of the plan, or one that the runner adds.
+type Step struct {
+	// Number counts the steps of the plan from 1. An added step has the number of the step that it belongs to.
+	Number   int
+	IsAdded  bool
+	Phase    plan.Phase
+	Title    message.Message
+	Progress Progress
+	// Hold is how long the step is watched. MaxHold, if it is above 0, extends that until the gate has enough requests.
+	Hold, MaxHold time.Duration
+	IsManual      bool // an operator must start the next step
+	// Share is the split of requests that the step publishes; zero if it publishes none.
+	Share sdk.PerColor[int]
+	// AtLeast, Likely and AtMost forecast the duration. Likely has the usual time of the operation and the shortest
+	// hold, and AtMost the longest hold. Took is the real duration so far; 0: unknown.
+	AtLeast, Likely, AtMost, Took time.Duration
+}
+
+// Progress says how far a step is.
+type Progress string
+
+// The values of Progress.
+const (
+	Past    Progress = "past"
+	Present Progress = "present"
+	Coming  Progress = "coming"
+	Skipped Progress = "skipped"
+)
+
+// Users says how users fare, against the time before the release. It includes the trouble of bystanders.
+type Users struct {
+	State Welfare
+	Text  message.Message // zero if the release has not counted any request
+}
+
+// Suffer reports whether users fare worse, with or without proof.
+func (u Users) Suffer() bool { return u.State == Worse || u.State == InDoubt }
+
+// Welfare is the result of the comparison with the time before the release.
+type Welfare string
+
+// The values of Welfare.
+const (
+	Unknown  Welfare = ""
+	AsBefore Welfare = "as-before"
+	InDoubt  Welfare = "in-doubt" // something looks worse, but it may be a short burst
+	Worse    Welfare = "worse"
+)
+
+// Action is a command for an operator.
+type Action struct {
+	Command string // a subcommand of bluegreen that takes the channel, such as rollback
+	Reason  message.Message
+}
+
+// Text returns the command line for a channel, with the reason; "" for the zero Action.
+func (a Action) Text(channel string) string {
+	if a.Command == "" {
+		return ""
+	}
+	return fmt.Sprintf("bluegreen %s %s (%s)", a.Command, channel, a.Reason)
+}
+
+// Event is one thing that has happened in a release.
+type Event struct {
+	// Revision is that of the stored change. It is 0 for an event that only the runner has seen.
+	Revision int64
+	At       time.Time
+	Actor    Actor
+	// By names the actor: the gate, the runner, or the name of the person.
+	By     message.Message
+	Text   message.Message
+	Detail string // the stored reason or verdict, in English
+	// DetailText is Detail in the form that the panel translates.
+	DetailText message.Message
+	// Users is set if the event is a change in how users fare.
+	Users Welfare
+}
+
+// String returns the text with its detail.
+func (e Event) String() string {
+	if e.Detail == "" {
+		return e.Text.String()
+	}
+	return e.Text.String() + ": " + e.Detail
+}
+
+// Actor is the cause of an event.
+type Actor string
+
+// The actors.
+const (
+	Gate   Actor = "gate"
+	Runner Actor = "runner"
+	Person Actor = "person"
+)
+
+// FormatRange returns a range of durations in whole seconds, as in "4m10s to 12m0s", or "about 30s" if its ends are equal.
+func FormatRange(from, to time.Duration) string {
+	from, to = max(time.Second, from.Round(time.Second)), to.Round(time.Second)
+	if to <= from {
+		return "about " + from.String()
+	}
+	return from.String() + " to " + to.String()
+}

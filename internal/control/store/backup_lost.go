@@ -1,0 +1,63 @@
+package store
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/bluegreen-go/bluegreen/internal/control/store/recovery"
+	"github.com/bluegreen-go/bluegreen/internal/message"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// ErrRevisionLost means that processes follow a newer revision of a document than the backend has.
+var ErrRevisionLost = message.Declare("backup.revision-lost", "processes follow a revision that Nacos has lost").NewError()
+
+// LostRevisionAdvice tells the operator how to resolve [ErrRevisionLost].
+const LostRevisionAdvice = "run bluegreen restore with the last backup; if there is no backup, run bluegreen repair CHANNEL to recover the rules from the running processes"
+
+// findLostDocuments describes the documents of which the backend lacks the revision that processes
+// follow, by ID. The reports must have been read before the call.
+func findLostDocuments(ctx context.Context, s *Store, reports []sdk.Report, isWanted func(id string) bool) (map[string]string, error) {
+	lost := map[string]string{}
+	for id, revision := range recovery.CollectEvidence(reports).Revisions {
+		if !isWanted(id) {
+			continue
+		}
+		text, err := s.Documents().Load(ctx, id)
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", id, err)
+		}
+		if stored := recovery.ParseRevision(text); text == "" {
+			lost[id] = fmt.Sprintf("processes follow revision %d, but the document is gone", revision)
+		} else if stored > 0 && stored < revision {
+			lost[id] = fmt.Sprintf("processes follow revision %d, but the document has revision %d", revision, stored)
+		}
+	}
+	return lost, nil
+}
+
+// FindAllLostDocuments describes all lost documents by ID. The reports must have been read before the call.
+func FindAllLostDocuments(ctx context.Context, s *Store, reports []sdk.Report) (map[string]string, error) {
+	return findLostDocuments(ctx, s, reports, func(string) bool { return true })
+}
+
+// CheckLost returns an error that wraps [ErrRevisionLost] if processes follow a revision of the channel
+// that the backend lacks. Store.CheckLost has the details.
+func (s *Store) CheckLost(ctx context.Context, channel string) error {
+	id := sdk.ChannelDataID(channel)
+	reports, _ := s.backend.Agents(ctx)
+	if lost, _ := findLostDocuments(ctx, s, reports, func(other string) bool { return other == id }); len(lost) > 0 {
+		return textLostRevision.NewError(ErrRevisionLost, lost[id], LostRevisionAdvice)
+	}
+	return nil
+}
+
+// RefuseLostChannel returns an error if processes offer the lost document of a channel. A new, idle channel
+// with that name would end its release at once.
+func RefuseLostChannel(ctx context.Context, s *Store, channel string) error {
+	reports, _ := s.backend.Agents(ctx) // the search for the highest revision warns of the error
+	if recovery.CollectEvidence(reports).DocumentCopies[sdk.ChannelDataID(channel)] == "" {
+		return nil
+	}
+	return textChannelLost.NewError(channel, ErrRevisionLost, LostRevisionAdvice)
+}

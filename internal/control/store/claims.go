@@ -1,0 +1,69 @@
+package store
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"github.com/bluegreen-go/bluegreen/internal/control/store/transition"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// ClaimServices makes the channel the owner of all its services (rule S3). It claims none if another
+// channel owns one of them.
+func (s *Store) ClaimServices(ctx context.Context, ch *sdk.Channel) error {
+	claimed := false
+	_, err := s.Documents().UpdateIndex(ctx, 0, func(ix *sdk.Index) (bool, error) {
+		claimed = false
+		for _, svc := range ch.Services {
+			if owner := ix.Owners[svc]; owner != "" && owner != ch.Name {
+				return false, transition.NewRuleError(transition.RuleS3, ch, textServiceClaimed.NewError(svc, owner))
+			}
+			claimed = claimed || ix.Owners[svc] == ""
+			ix.Owners[svc] = ch.Name
+		}
+		return claimed, nil
+	})
+	if err == nil && claimed {
+		s.settings.Emit(Claimed{Channel: ch.Name, Services: slices.Clone(ch.Services)})
+	}
+	return err
+}
+
+// OwnsServices reports whether the channel owns all its services.
+func (s *Store) OwnsServices(ctx context.Context, ch *sdk.Channel) (bool, error) {
+	ix, err := s.Index(ctx)
+	if err != nil {
+		return false, err
+	}
+	for _, svc := range ch.Services {
+		if ix.Owners[svc] != ch.Name {
+			return false, nil
+		}
+	}
+	return true, nil
+}
+
+// ReleaseClaims gives back the claims of an idle channel, except those on the services in keep. It
+// does nothing if the channel has a later revision, because a new release may have begun.
+func (s *Store) ReleaseClaims(ctx context.Context, ch *sdk.Channel, keep ...string) error {
+	channel := ch.Name
+	var released []string
+	_, err := s.Documents().UpdateIndex(ctx, 0, func(ix *sdk.Index) (bool, error) {
+		released = nil
+		if ix.Channels[channel] > ch.Revision {
+			return false, nil
+		}
+		for _, svc := range slices.Sorted(maps.Keys(ix.Owners)) {
+			if ix.Owners[svc] == channel && !slices.Contains(keep, svc) {
+				delete(ix.Owners, svc)
+				released = append(released, svc)
+			}
+		}
+		return len(released) > 0, nil
+	})
+	if err == nil && len(released) > 0 {
+		s.settings.Emit(Released{Channel: channel, Services: released})
+	}
+	return err
+}

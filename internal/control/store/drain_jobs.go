@@ -1,0 +1,71 @@
+package store
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/internal/control/fleet"
+	"github.com/bluegreen-go/bluegreen/internal/control/fleet/roster"
+	"github.com/bluegreen-go/bluegreen/internal/control/store/certificate"
+	"github.com/bluegreen-go/bluegreen/internal/wait/backoff"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// maxJobRefreshInterval keeps a run of hours from filling the history with probes. A process usually
+// reports the end of its runs without one.
+const maxJobRefreshInterval = time.Minute
+
+// awaitRunningJobs waits without a limit until the colour has finished its runs: a run may take hours,
+// and that is no fault. The wait ends early if a process with a run stops answering. A forced drain does
+// not wait here.
+func (d *drain) awaitRunningJobs(ctx context.Context) error {
+	op := d.op
+	var running []fleet.Blocker
+	findRuns := func(r *roster.Roster) []fleet.Blocker {
+		running = fleet.SortBlockers(certificate.RunningJobBlockers(r.Roster, op.Doc.Channel, d.color))
+		return running
+	}
+	op.Roster.WithLock(func(r *roster.Roster) { findRuns(r) })
+	intervals := backoff.Policy{First: firstRefreshInterval(op), Max: maxJobRefreshInterval}.Start()
+	for began, hasWarned := time.Now(), false; len(running) > 0 && !op.Settings.Force; {
+		if err := op.Await(ctx, "the end of the job runs on "+d.color.String(), intervals.Next(), findRuns); !isTimeout(err) {
+			return err
+		}
+		if !hasWarned && time.Since(began) >= op.Settings.Timeout {
+			hasWarned = true
+			op.Warn(textWaitsForJobs.New(fleet.DescribeAll(running), op.Doc.Name, d.color))
+		}
+		if err := op.RequestNewReports(ctx, "fresh counters of "+d.color.String()); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// AwaitFinishingJobs waits without a limit for the runs that an abort lets finish in the services, or in all services
+// if there is none. Their processes report the end by themselves.
+func AwaitFinishingJobs(ctx context.Context, op *operation, color sdk.Color, services []string) error {
+	for {
+		err := op.WithoutForce().Await(ctx, "the end of the job runs on "+color.String(), maxJobRefreshInterval, func(r *roster.Roster) []fleet.Blocker {
+			return slices.DeleteFunc(fleet.SortBlockers(certificate.FinishingJobBlockers(r.Roster, op.Doc.Channel, color)), func(b fleet.Blocker) bool {
+				return op.Settings.Force || len(services) > 0 && !slices.Contains(services, b.Service)
+			})
+		})
+		switch {
+		case errors.Is(err, sdk.ErrConflict): // such as zero, which ends the runs
+			if err := op.ReloadDocument(ctx); err != nil {
+				return err
+			}
+		case !isTimeout(err):
+			return err
+		}
+	}
+}
+
+// isTimeout reports whether a wait has ended only because of its limit.
+func isTimeout(err error) bool {
+	w, ok := errors.AsType[*WaitError](err)
+	return ok && w.Cause == nil
+}

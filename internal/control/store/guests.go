@@ -1,0 +1,70 @@
+package store
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/internal/control/store/transition"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// Admit lets a guest use a colour with signed passes, see the function [Admit], and waits until
+// all processes follow. The colour must be registered. If it has no share, Admit first waits
+// until all processes have converged.
+func (s *Store) Admit(ctx context.Context, channel string, g sdk.Guest, key string, messages bool) (Doc, error) {
+	op, err := beginOperation(ctx, s, channel)
+	if err != nil {
+		return Doc{}, err
+	}
+	g.By = s.settings.Author
+	next, err := transition.AdmitGuest(op.Doc.Channel, g, key, messages, time.Now())
+	if err != nil {
+		return op.Doc, err
+	}
+	if op.Doc.Share.Of(g.Color) == 0 {
+		if err := awaitReadyForGuests(ctx, op, g.Color); err != nil {
+			return op.Doc, err
+		}
+		next.Revision, next.Standby = op.Doc.Revision+1, op.Doc.Standby
+	}
+	if err := op.PublishKeepingFence(ctx, next, "pass for "+g.Name); err != nil {
+		return op.Doc, err
+	}
+	return op.Doc, op.AwaitConverged(ctx)
+}
+
+// awaitReadyForGuests waits until all processes have converged, and the colour has caught up on its broadcasts. After
+// an emergency stop, the colour must first return to standby.
+func awaitReadyForGuests(ctx context.Context, op *operation, color sdk.Color) error {
+	err := op.AwaitConverged(ctx)
+	if err != nil || op.Doc.StageOf(color) != sdk.Registered || op.Doc.Standby == color || !op.CompareColors(op.Doc.Channel).UsesStandby(color) {
+		return err
+	}
+	next := transition.NextRevision(op.Doc.Channel)
+	next.Standby, next.Drains = color, next.Drains.With(color, sdk.Drain{})
+	if err := op.PublishKeepingFence(ctx, next, "broadcasts for "+color.String()); err != nil {
+		return err
+	}
+	return op.AwaitConverged(ctx)
+}
+
+// Dismiss ends all passes of a guest, and waits until all processes follow.
+func (s *Store) Dismiss(ctx context.Context, channel, name string) (Doc, error) {
+	op, err := beginOperation(ctx, s, channel)
+	if err != nil {
+		return Doc{}, err
+	}
+	is := func(g sdk.Guest) bool { return g.Name == name }
+	if op.Doc.Passes == nil || !slices.ContainsFunc(op.Doc.Passes.Guests, is) {
+		return op.Doc, transition.NewRuleError(transition.RuleStepOrder, op.Doc.Channel, textNoPass.NewError(name))
+	}
+	next, err := transition.ValidateDocument(transition.RemoveGuests(op.Doc.Channel, is))
+	if err != nil {
+		return op.Doc, err
+	}
+	if err := op.PublishKeepingFence(ctx, next, "revoke the passes of "+name); err != nil {
+		return op.Doc, err
+	}
+	return op.Doc, op.AwaitConverged(ctx)
+}

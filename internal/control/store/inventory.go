@@ -1,0 +1,113 @@
+package store
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/internal/control/fleet"
+	"github.com/bluegreen-go/bluegreen/internal/control/fleet/roster"
+	"github.com/bluegreen-go/bluegreen/internal/wait/iolock"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// Inventory is what an orchestrator knows about the processes at one moment.
+type Inventory struct {
+	Replicas map[string]int      // as for WithReplicas
+	Dead     []string            // as for WithDead
+	Alive    map[string][]string // as for WithAlive
+}
+
+// InventoryMaxAge is how long a wait uses an answer of the orchestrator.
+const InventoryMaxAge = 5 * time.Second
+
+// InventorySource keeps the last answer of the orchestrator. A nil source has no answers.
+type InventorySource struct {
+	query        func(context.Context) (Inventory, error)
+	queryMu      iolock.Lock
+	cachedAnswer atomic.Pointer[inventoryAnswer]
+}
+
+type inventoryAnswer struct {
+	Inventory
+	queriedAt time.Time
+	err       error // Inventory is then that of the previous answer
+}
+
+// NewInventorySource returns a source that calls ask.
+func NewInventorySource(ask func(context.Context) (Inventory, error)) *InventorySource {
+	return &InventorySource{query: ask}
+}
+
+// lastAnswer returns the last answer, or an empty one.
+func (s *InventorySource) lastAnswer() *inventoryAnswer {
+	if s == nil || s.cachedAnswer.Load() == nil {
+		return &inventoryAnswer{}
+	}
+	return s.cachedAnswer.Load()
+}
+
+// Refresh asks the orchestrator if the last answer is too old, or from before the given time.
+func (s *InventorySource) Refresh(ctx context.Context, notBefore time.Time) error {
+	if err := s.queryMu.LockContext(ctx); err != nil {
+		return err
+	}
+	defer s.queryMu.Unlock()
+	last := s.lastAnswer()
+	if time.Since(last.queriedAt) < InventoryMaxAge && !last.queriedAt.Before(notBefore) {
+		return last.err
+	}
+	next := &inventoryAnswer{queriedAt: time.Now()}
+	if next.Inventory, next.err = s.query(ctx); next.err != nil {
+		next.Inventory = last.Inventory
+	}
+	if ctx.Err() == nil { // other operations must not get the error of a cancelled one
+		s.cachedAnswer.Store(next)
+	}
+	return next.err
+}
+
+// deathReason returns why a missing process is dead, or "". An answer from before the process
+// disappeared proves nothing: its host may not have existed yet.
+func (a *inventoryAnswer) deathReason(m *fleet.Member) string {
+	id := m.Report.Identity
+	hosts, isListed := a.Alive[id.Service]
+	switch {
+	case a.err != nil || a.queriedAt.Before(m.AbsentSince):
+	case slices.Contains(a.Dead, id.Boot):
+		return "declared dead by the orchestrator"
+	case id.Version == sdk.Guarded: // a guard need not run on a host of its service
+	case isListed && !slices.Contains(hosts, id.Host):
+		return describeLostHost(id)
+	}
+	return ""
+}
+
+func describeLostHost(id sdk.Identity) string {
+	return "host " + id.Host + " is no longer listed for the service"
+}
+
+// RecordDeaths records the processes that are dead according to WithDead, WithAlive and
+// WithInventory.
+func (s *settings) RecordDeaths(r *roster.Roster) {
+	if r.StartRevision == 0 {
+		return
+	}
+	_, missing := r.PresentAndMissing()
+	for _, m := range missing {
+		id := m.Report.Identity
+		hosts, named := s.AliveHosts[id.Service]
+		switch {
+		case s.DeadBootIDs[id.Boot]:
+			r.DeclareDead(id.Boot, s.Author, cmp.Or(s.Note, "declared dead by the operator"))
+		case named && !hosts[id.Host]:
+			r.DeclareDead(id.Boot, s.Author, describeLostHost(id))
+		default:
+			if reason := s.Inventory.lastAnswer().deathReason(m); reason != "" {
+				r.DeclareDead(id.Boot, s.Author, reason)
+			}
+		}
+	}
+}

@@ -1,0 +1,155 @@
+package store
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/internal/control/fleet"
+	"github.com/bluegreen-go/bluegreen/internal/control/fleet/reporting"
+	"github.com/bluegreen-go/bluegreen/internal/control/preflight"
+	"github.com/bluegreen-go/bluegreen/internal/control/store/documents"
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// Severity is the severity of a [Finding].
+type Severity string
+
+// Severities of findings.
+const (
+	SeverityProblem Severity = "problem" // must be repaired
+	SeverityNotice  Severity = "notice"  // for information; may disappear by itself
+)
+
+// Finding is a problem in the documents or processes.
+type Finding struct {
+	Severity Severity `json:"severity"`
+	Where    string   `json:"where"` // a document, or a process
+	Text     string   `json:"text"`
+	Mend     string   `json:"mend,omitempty"` // how to repair it
+	Code     string   `json:"code,omitempty"` // of the check, see docs/troubleshooting.md; "" for the syntax of a file
+}
+
+// String returns the finding on one line.
+func (f Finding) String() string {
+	text := fmt.Sprintf("%s: %s: %s", f.Severity, f.Where, f.Text)
+	if f.Mend != "" {
+		text += " (" + f.Mend + ")"
+	}
+	if f.Code != "" {
+		text += " [" + f.Code + "]"
+	}
+	return text
+}
+
+// LintDocument validates the text of a channel's document with the rules for a publish.
+// LintDocument has the details.
+func LintDocument(text string) []Finding {
+	if _, err := sdk.ReviewChannel(text, time.Now()); err != nil {
+		return []Finding{{Severity: SeverityProblem, Where: "document", Text: err.Error()}}
+	}
+	return nil
+}
+
+// Lint checks all documents and process reports. It finds documents that cannot be read,
+// differences between the index and the documents, claims without a channel, services in two
+// channels, processes that lag behind, and drained colours that have started work.
+// It also finds documents that the backend has lost, and all that would keep a release from beginning. It calls
+// [Store.CheckAbilities].
+func (s *Store) Lint(ctx context.Context) (findings []Finding, err error) {
+	snapshot, err := readEverything(ctx, s)
+	if err != nil {
+		return nil, err
+	}
+	for _, f := range preflight.Run(snapshot, preflight.Lint) {
+		severity := SeverityNotice
+		if f.Effect == preflight.Refuse {
+			severity = SeverityProblem
+		}
+		findings = append(findings, Finding{severity, f.Subject, f.Text.String(), f.Remedy.String(), f.Code})
+	}
+	return findings, nil
+}
+
+// readEverything returns the snapshot of all channels.
+func readEverything(ctx context.Context, s *Store) (*preflight.Snapshot, error) {
+	all := &preflight.Snapshot{Now: time.Now(), CoversAllServices: true, Need: s.settings.RequiredProcesses, LackingAbilities: s.CheckAbilities(ctx)}
+	if s.settings.AllowMixedVersions {
+		all.Waivers = preflight.AllowsMixedVersions
+	}
+	if b, ok := s.backend.(interface{ CheckAdminAPI(context.Context) error }); ok {
+		all.ForbiddenAdminAPI = b.CheckAdminAPI(ctx)
+	}
+	all.Reports, all.Unreadable = s.backend.Agents(ctx)
+	all.LostContexts, all.Strays = fleet.LostContexts(all.Reports), s.FindStrays(ctx, all.Reports)
+	all.Lost, _ = FindAllLostDocuments(ctx, s, all.Reports) // the next reads report the error
+	text, err := s.Documents().Load(ctx, catalog.Index)
+	if err != nil {
+		return nil, fmt.Errorf("index: %w", err)
+	}
+	all.IndexText = &text
+	if ix, err := sdk.ParseIndexStrict(text); err == nil {
+		all.Index = ix
+		for _, name := range slices.Sorted(maps.Keys(ix.Channels)) {
+			if err := addChannel(ctx, s, all, name); err != nil {
+				return nil, err
+			}
+		}
+	}
+	if all.Unreadable == nil {
+		all.Coverage = readCoverageOfAll(ctx, s, all.Channels, all.Reports)
+	}
+	return all, nil
+}
+
+// addChannel adds the document of a channel to the snapshot, and the channel itself if that is readable.
+func addChannel(ctx context.Context, s *Store, all *preflight.Snapshot, name string) error {
+	text, err := s.Documents().Load(ctx, sdk.ChannelDataID(name))
+	if err != nil {
+		return fmt.Errorf("%s: %w", sdk.ChannelDataID(name), err)
+	}
+	d := preflight.Document{Name: name, Text: text, IndexedRevision: all.Index.Channels[name]}
+	if ch, parseErr := sdk.ParseChannel(text); parseErr == nil && ch.Name == name {
+		var entries []documents.Entry
+		if entries, d.HistoryError = documents.LoadHistory(ctx, s.Documents().Load, name); len(entries) > 0 {
+			last := entries[len(entries)-1]
+			d.LastText, d.LastRevision, d.LastAuthor = last.Document, last.Revision, last.By
+		}
+		d.ListError = s.CheckLists(ctx, ch)
+		c, err := readChannel(ctx, s, Doc{Channel: ch, Text: text, Hash: sdk.DocumentHash(text), Index: all.Index.Revision}, all)
+		if err != nil {
+			return err
+		}
+		all.Channels = append(all.Channels, c)
+	}
+	all.Documents = append(all.Documents, d)
+	return nil
+}
+
+func readChannel(ctx context.Context, s *Store, doc Doc, all *preflight.Snapshot) (*preflight.Channel, error) {
+	reports, _ := reporting.ScopeOf(doc.Channel).Select(all.Reports, nil)
+	c := &preflight.Channel{Channel: doc.Channel, Roster: newRoster(reports), NewColor: doc.Gray(), Differences: listDifferences(s, doc.Channel, reports)}
+	readRegistry(ctx, s, c)
+	c.ReleasedMixed = FindReleasedMixed(ctx, s, doc.Channel, reports)
+	c.External, c.OldDubbo = readExternal(ctx, s, doc.Channel, reports, all.Unreadable)
+	if doc.IsActive() {
+		c.Unconverged = c.Roster.ConvergenceBlockers(ToFleetDocument(doc), s.settings.RequiredProcesses)
+	}
+	c.WrongJavaRules, c.JavaRulesError = s.WrongJavaRules(ctx, doc.Channel)
+	if err := s.Hooks().Check(ctx, doc.Channel); errors.Is(err, ErrProxyOutdated) {
+		c.OutdatedProxy, c.ProxyRemedy = err, OutdatedProxyAdvice(doc.Name)
+	}
+	for _, color := range sdk.Colors {
+		cert, err := CheckCertificate(ctx, s, doc, color, reports)
+		if cert != nil && cert.Revoked != nil {
+			c.Revoked = c.Revoked.With(color, cert.Revoked.Why)
+		} else if err != nil {
+			return nil, err
+		}
+	}
+	return c, nil
+}

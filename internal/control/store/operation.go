@@ -1,0 +1,116 @@
+package store
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/internal/control/fleet/reporting"
+	"github.com/bluegreen-go/bluegreen/internal/control/fleet/roster"
+	"github.com/bluegreen-go/bluegreen/internal/control/store/transition"
+	"github.com/bluegreen-go/bluegreen/internal/message"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// operation is one operation on one channel. Only one goroutine may use it.
+type operation struct {
+	Storage  *Store
+	Settings *settings // those of Storage
+	Doc      Doc       // the document that the operation has read or published last
+	Roster   *roster.Roster
+	Scope    reporting.Scope
+	// Reports and Unreadable are the result of the last read of [operation.ObserveProcesses].
+	Reports    []sdk.Report
+	Unreadable error
+
+	ForcedWaits     []string                      // waits that ended by force
+	UnusedServices  []string                      // services that need no process in this operation
+	RegisteredHosts sdk.PerColor[map[string]bool] // hosts on which the registry has shown an instance
+	ListedAddresses map[string][]string           // of the enabled instances in the last read of the registry, by service
+	// AwaitsMissingSince, if it is set, begins the time to reconnect in a course that ignores missing processes.
+	AwaitsMissingSince time.Time
+
+	isRosterIncomplete bool     // only its first page was read, so that an abort can publish at once
+	hasReports         bool     // the last read of the reports has succeeded
+	warnings           []string // that [operation.Enforce] has emitted
+	documentCheckedAt  time.Time
+	lastProgressAt     time.Time // when the last progress event was sent
+}
+
+// beginOperation reads the channel's document and its roster, and returns a new operation.
+func beginOperation(ctx context.Context, s *Store, channel string) (*operation, error) {
+	op, err := loadOperation(ctx, s, channel)
+	if err == nil {
+		op.RecordRevision(ctx)
+	}
+	return op, err
+}
+
+// loadOperation begins an operation without a request for the index.
+func loadOperation(ctx context.Context, s *Store, channel string) (*operation, error) {
+	doc, err := s.Document(ctx, channel)
+	if err != nil {
+		return nil, err
+	}
+	if err := s.settings.CheckExpectedRevision(doc); err != nil {
+		return nil, err
+	}
+	doc.Channel = s.settings.WithCourse(doc.Channel)
+	shared := s.SharedRoster(channel)
+	stored, err := roster.Load(ctx, s.Documents(), doc.Channel)
+	if err != nil && ctx.Err() == nil {
+		s.settings.Warn(channel, message.OfError(err)) // an abort must continue without the stored roster, too
+	}
+	shared.WithLock(func(r *roster.Roster) { r.MergeStored(stored) })
+	return &operation{Storage: s, Settings: s.settings, Doc: doc, Roster: shared, Scope: reporting.ScopeOf(doc.Channel), isRosterIncomplete: stored != nil && stored.Unkept > 0}, nil
+}
+
+// RecordRevision adds the revision of the document to the index, if the index is behind.
+func (op *operation) RecordRevision(ctx context.Context) {
+	var err error
+	if op.Doc.Index, err = op.Storage.Documents().RecordRevision(ctx, op.Doc.Name, op.Doc.Revision); err != nil && ctx.Err() == nil {
+		op.Warn(message.OfError(err)) // an abort must continue without the index
+	}
+}
+
+// ReloadDocument continues the operation with the newest document, whoever has published it.
+func (op *operation) ReloadDocument(ctx context.Context) error {
+	s := op.Storage.With()
+	s.settings.ExpectedRevision = 0
+	now, err := loadOperation(ctx, s, op.Doc.Name)
+	if err == nil && now.Doc.Revision >= op.Doc.Revision { // a member of the backend's cluster may lag behind
+		op.Doc, op.Scope = now.Doc, now.Scope
+	}
+	return err
+}
+
+// RequiredProcesses returns the least number of processes that a colour of a service must have in this
+// operation.
+func (op *operation) RequiredProcesses(service string, color sdk.Color) int {
+	if slices.Contains(op.UnusedServices, service) || slices.Contains(op.Settings.AddedOrRemovedServices, service) {
+		return 0
+	}
+	return op.Settings.RequiredProcesses(service, color)
+}
+
+// RefuseOrWarn returns the text as an error, or emits it as a warning if the operator allows it.
+func (op *operation) RefuseOrWarn(allowed bool, rule transition.Rule, text message.Message) error {
+	if !allowed {
+		return transition.NewRuleError(rule, op.Doc.Channel, message.Error(text, nil))
+	}
+	op.Warn(text)
+	return nil
+}
+
+// WithoutForce returns a copy of the operation whose waits fail at their limit. The caller must
+// copy Doc back if the copy publishes.
+func (op *operation) WithoutForce() *operation {
+	unforced := *op
+	unforced.Storage = op.Storage.With()
+	unforced.Settings = unforced.Storage.settings
+	unforced.Settings.Force = false
+	return &unforced
+}
+
+// Warn emits a warning about the channel.
+func (op *operation) Warn(text message.Message) { op.Settings.Warn(op.Doc.Name, text) }

@@ -1,0 +1,81 @@
+package store
+
+import (
+	"context"
+	"slices"
+
+	"github.com/bluegreen-go/bluegreen/internal/control/fleet"
+	"github.com/bluegreen-go/bluegreen/internal/control/fleet/roster"
+	"github.com/bluegreen-go/bluegreen/internal/control/store/documents"
+	"github.com/bluegreen-go/bluegreen/internal/control/store/transition"
+	"github.com/bluegreen-go/bluegreen/internal/message"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// collectProof collects the evidence that store.Check needs for the publish of next. It reads only the parts
+// that next needs.
+func (op *operation) collectProof(ctx context.Context, next *sdk.Channel) (p transition.Proof, err error) {
+	p.Forced = op.Settings.Force
+	if next.IsActive() && (!op.Doc.IsActive() || !transition.HaveSameServices(op.Doc.Channel, next)) {
+		if p.Claimed, err = op.Storage.OwnsServices(ctx, next); err != nil {
+			return p, err
+		}
+	}
+	var entries []documents.Entry
+	for _, c := range sdk.Colors {
+		if !fleet.IsColorServing(op.Doc.Channel, c) || fleet.IsColorServing(next, c) {
+			continue
+		}
+		if entries == nil {
+			if entries, err = op.Storage.History(ctx, op.Doc.Name); err != nil && ctx.Err() == nil {
+				op.Warn(message.OfError(err))
+			}
+		}
+		p.Serving = p.Serving.With(c.Other(), op.provenServingRevision(entries, c.Other()))
+	}
+	return p, nil
+}
+
+// provenServingRevision returns a revision at which all processes of the colour have converged, if the
+// colour has been in since then. Otherwise it returns 0.
+func (op *operation) provenServingRevision(entries []documents.Entry, color sdk.Color) int64 {
+	since, at := firstServingRevision(entries, op.Doc, color), int64(0)
+	op.Roster.WithLock(func(r *roster.Roster) { at = r.LowestConvergedRevision(op.Doc.Channel, color) })
+	if since == 0 || at < since {
+		return 0
+	}
+	return min(at, op.Doc.Revision)
+}
+
+// firstServingRevision returns the first revision since which the colour has been in without a break, up
+// to doc. It returns 0 if the colour is out in doc. A gap in the history counts as a break.
+func firstServingRevision(entries []documents.Entry, doc Doc, color sdk.Color) int64 {
+	if !fleet.IsColorServing(doc.Channel, color) {
+		return 0
+	}
+	since := doc.Revision
+	for _, e := range slices.Backward(entries) {
+		if e.Revision >= doc.Revision {
+			continue
+		}
+		ch, err := e.Channel()
+		if err != nil || e.Revision != since-1 || !fleet.IsColorServing(ch, color) {
+			break
+		}
+		since = e.Revision
+	}
+	return since
+}
+
+// lowestConvergedRevision returns the oldest revision that the proof for a colour may need; 0 if it is unknown.
+func (op *operation) lowestConvergedRevision() int64 {
+	lowest := op.Doc.Revision
+	op.Roster.WithLock(func(r *roster.Roster) {
+		for _, c := range sdk.Colors {
+			if fleet.IsColorServing(op.Doc.Channel, c) {
+				lowest = min(lowest, r.LowestConvergedRevision(op.Doc.Channel, c))
+			}
+		}
+	})
+	return lowest
+}

@@ -1,0 +1,93 @@
+package store
+
+import (
+	"context"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/internal/control/store/transition"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// Publish publishes the next document with the store's fence, if the rules allow it.
+func (op *operation) Publish(ctx context.Context, next *sdk.Channel, stepErr error, note string) error {
+	if stepErr != nil {
+		return stepErr
+	}
+	if err := op.setFence(next); err != nil {
+		return err
+	}
+	if next = op.Settings.WithCourse(next); !next.IsActive() {
+		next.Waived, next.Release.Back = nil, false
+	}
+	if !next.IsActive() || op.Settings.AllowNeutral {
+		next.Barred = nil
+	}
+	AllowAnyVersion(next, func(string) bool { return op.Settings.AllowMixedVersions })
+	op.recordComparison(next)
+	op.recordReporting(next)
+	return op.PublishKeepingFence(ctx, next, note)
+}
+
+// PublishKeepingFence publishes a change that does not fence off the process that runs the release.
+func (op *operation) PublishKeepingFence(ctx context.Context, next *sdk.Channel, note string) error {
+	next.Drains = transition.RemainingDrains(op.Doc.Channel, next)
+	if c := next.Standby; c != sdk.Neutral && (next.StageOf(c) != sdk.Registered || !next.Drains.Of(c).Since.IsZero()) {
+		next.Standby = sdk.Neutral
+	}
+	proof, err := op.collectProof(ctx, next)
+	if err != nil {
+		return err
+	}
+	if err := transition.Check(op.Doc.Channel, next, proof); err != nil {
+		return err
+	}
+	doc, err := op.Storage.PublishAndArchive(ctx, next, op.Doc.Text, note, op.lowestConvergedRevision())
+	if doc.Channel != nil {
+		doc.Channel = op.Settings.WithCourse(doc.Channel)
+		op.Doc, op.documentCheckedAt = doc, time.Now()
+	}
+	return err
+}
+
+// setFence sets the fence of the next document. It returns an error if the current document has a
+// higher fence than this runner.
+func (op *operation) setFence(next *sdk.Channel) error {
+	switch now := op.Doc.Release.Fence; {
+	case op.Settings.Fence == 0 && now > 0:
+		next.Release.Fence, next.Release.ByHand = now+1, true
+	case now > op.Settings.Fence:
+		return textOlderToken.NewError(op.Doc.Name, op.Doc.Revision, op.Doc.Publish.By, now, op.Settings.Fence, ErrFenced)
+	default:
+		next.Release.Fence, next.Release.ByHand = op.Settings.Fence, false
+	}
+	return nil
+}
+
+// RequestNewReports makes every process send a new report, and waits for the reports.
+func (op *operation) RequestNewReports(ctx context.Context, why string) error {
+	next, err := transition.RequestReports(op.Doc.Channel)
+	if err := op.Publish(ctx, next, err, "probe: "+why); err != nil {
+		return err
+	}
+	return op.AwaitConverged(ctx)
+}
+
+// recordComparison writes into the next document what each colour lacks, so that no process waits for it, and
+// which work follows the share.
+func (op *operation) recordComparison(next *sdk.Channel) {
+	var ramps func(kind, service, name string) bool
+	if course := op.Settings.Course; course != nil {
+		if ramps = RampsIn(course, next); ramps == nil {
+			next.WorkRamp = nil
+		}
+	}
+	switch {
+	case !next.IsActive():
+		next.Lacks, next.WorkRamp = nil, nil
+	case op.hasReports:
+		c := op.CompareColors(next)
+		if next.Lacks = c.MissingParts(); ramps != nil {
+			next.WorkRamp = c.WorkRamp(next.Release.Stable.Other(), ramps)
+		}
+	}
+}

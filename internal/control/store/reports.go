@@ -1,0 +1,85 @@
+package store
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/bluegreen-go/bluegreen/internal/control/fleet/reporting"
+	"github.com/bluegreen-go/bluegreen/internal/control/fleet/roster"
+	"github.com/bluegreen-go/bluegreen/internal/report/reportread"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// ReadScope reads the reports of a scope. Other readers of the backend may share the read.
+func (s *Store) ReadScope(ctx context.Context, scope reporting.Scope) ([]sdk.Report, error) {
+	return scope.Select(s.backend.Agents(reportread.WithSelection(ctx, scope.Includes)))
+}
+
+// ChannelReports returns the reports of a channel's services and their callers. Between releases the callers
+// are unknown, so it returns all reports. Unreadable services of other channels cause no error, unless they are
+// known callers. In a large fleet, readers share the result for up to 2 s.
+func (s *Store) ChannelReports(ctx context.Context, ch *sdk.Channel) ([]sdk.Report, error) {
+	reports, err := s.ReadScope(ctx, reporting.ScopeOf(ch))
+	return s.ExcludeUnreadable(ctx, ch, reporting.Scope{}, err).Select(reports, err)
+}
+
+// ExcludeUnreadable returns a scope without the unreadable services of other channels, if the channel is idle. An
+// active channel knows its callers, and needs their reports.
+func (s *Store) ExcludeUnreadable(ctx context.Context, ch *sdk.Channel, scope reporting.Scope, unreadable error) reporting.Scope {
+	if services := reportread.Services(unreadable); len(services) > 0 && !ch.IsActive() {
+		others := s.ServicesOfOtherChannels(ctx, ch)
+		scope.Unrelated = slices.Concat(scope.Unrelated, slices.DeleteFunc(services, func(name string) bool { return !slices.Contains(others, name) }))
+	}
+	return scope
+}
+
+// ServicesOfOtherChannels returns the services that only other channels list, as far as those can be read.
+func (s *Store) ServicesOfOtherChannels(ctx context.Context, ch *sdk.Channel) (services []string) {
+	names, _ := s.Channels(ctx) // without them, all services count as callers
+	for _, name := range names {
+		if name == ch.Name {
+			continue
+		}
+		if other, err := s.Document(ctx, name); err == nil {
+			services = append(services, other.Services...)
+		}
+	}
+	return slices.DeleteFunc(services, ch.Has)
+}
+
+// ReadReports is like [Store.ReadScope], and records an outage if the backend returns no reports.
+func (s *Store) ReadReports(ctx context.Context, scope reporting.Scope) ([]sdk.Report, error) {
+	reports, err := s.ReadScope(ctx, scope)
+	if err != nil && len(reports) == 0 && ctx.Err() == nil && !errors.Is(err, sdk.ErrPermanent) {
+		s.state.documents.RecordOutage()
+	}
+	return reports, err
+}
+
+// RegisteredInstances returns the enabled instances of the services in the registry, by service. Without
+// [WithRegistry] it returns none.
+func (s *Store) RegisteredInstances(ctx context.Context, services []string) (all map[string][]Instance, err error) {
+	if s.settings.ListInstances == nil {
+		return nil, nil
+	}
+	err = s.Documents().Retry(ctx, "the registry", func() (err error) {
+		all, err = s.settings.ListInstances(ctx, services)
+		return err
+	})
+	return all, err
+}
+
+// LoadRoster returns all pages of the stored roster, or nil if there is none.
+func (s *Store) LoadRoster(ctx context.Context, ch *sdk.Channel) (*roster.Document, error) {
+	first, err := roster.Load(ctx, s.Documents(), ch)
+	if err != nil {
+		return nil, err
+	}
+	return s.state.rosterPages.Complete(ctx, s.Documents(), first)
+}
+
+// Agents returns the newest report of every process.
+func (s *Store) Agents(ctx context.Context) ([]sdk.Report, error) {
+	return s.backend.Agents(ctx)
+}

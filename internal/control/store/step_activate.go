@@ -1,0 +1,166 @@
+package store
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/internal/control/fleet/roster"
+	"github.com/bluegreen-go/bluegreen/internal/control/preflight"
+	"github.com/bluegreen-go/bluegreen/internal/control/store/transition"
+	"github.com/bluegreen-go/bluegreen/internal/message"
+	"github.com/bluegreen-go/bluegreen/internal/registry/jitter"
+	"github.com/bluegreen-go/bluegreen/internal/wait/grace"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+var msgEarlierRequests = message.Declare("delay.earlier-requests", "completion of requests that started before the release")
+
+// cleanupTimeout limits how long an interrupted command tries to give its claims back.
+const cleanupTimeout = 3 * time.Second
+
+// Activate starts a release. It claims the channel's services, publishes both colours as full
+// with shares 1:1, and waits until all processes have converged. Then it waits until requests
+// from before the release have ended (see [WithClientTimeout]). When it returns, every request
+// stays on one colour.
+//
+// Before it publishes, Activate waits until each colour of each service has a process, so that a
+// misspelled service name cannot start a release. The error wraps a [RuleError] with [S3] if
+// another channel has claimed one of the services.
+func (s *Store) Activate(ctx context.Context, channel string, release sdk.Release) (Doc, error) {
+	op, err := beginOperation(ctx, s, channel)
+	if err != nil {
+		return Doc{}, err
+	}
+	if !op.Doc.IsActive() {
+		op.FindCallers(ctx)
+		op.ObserveProcesses(ctx, nil)
+		op.Roster.WithLock(func(r *roster.Roster) { r.BeginRelease(op.Doc.Revision + 1) })
+		next, err := transition.Activate(op.Doc.Channel, release)
+		if err != nil {
+			return op.Doc, err
+		}
+		next.Services = s.settings.ExtendServices(next.Services)
+		facts, err := checkAndClaimServices(ctx, op, next)
+		if err != nil {
+			return op.Doc, err
+		}
+		if err := AwaitBeginning(ctx, op, facts); err != nil { // nothing was published: give the claims back, so that another channel can have the services
+			cleanup, cancel := grace.Extend(ctx, cleanupTimeout)
+			defer cancel()
+			return op.Doc, errors.Join(err, s.ReleaseClaims(cleanup, op.Doc.Channel))
+		}
+		if release.Jitter == 0 {
+			if next.Release.Jitter, err = chooseJitter(ctx, op); err != nil {
+				return op.Doc, err
+			}
+		}
+		recordVersions(op, next, sdk.Colors[:]...)
+		if err := op.SaveRoster(ctx, true); err != nil { // before the first publish, so that no process of the release is forgotten
+			return op.Doc, err
+		}
+		if err := op.Publish(ctx, next, nil, "activate"); err != nil {
+			return op.Doc, err
+		}
+		if err := s.ClaimServices(ctx, op.Doc.Channel); err != nil { // again: a finish of the previous release may have given the claims back
+			return op.Doc, err
+		}
+	}
+	if err := op.AwaitConverged(ctx); err != nil {
+		return op.Doc, err
+	}
+	return op.Doc, op.Delay(ctx, msgEarlierRequests.New(), op.MaxCallTransitTime())
+}
+
+// Reserve claims the services of an idle channel for a release that begins now. It returns the
+// errors for which [Store.Activate] would refuse, and does not wait for processes. The claims end
+// with [Store.Finish].
+func (s *Store) Reserve(ctx context.Context, channel string) error {
+	op, err := loadOperation(ctx, s, channel)
+	if err != nil {
+		return err
+	}
+	op.ObserveProcesses(ctx, nil)
+	next := op.Doc.Clone()
+	next.Services = s.settings.ExtendServices(next.Services)
+	_, err = checkAndClaimServices(ctx, op, next)
+	return err
+}
+
+// checkAndClaimServices checks that the release of the next document may begin, and claims its services.
+func checkAndClaimServices(ctx context.Context, op *operation, next *sdk.Channel) (stepFacts, error) {
+	facts, err := CheckBeginning(ctx, op)
+	if err != nil {
+		return nil, err
+	}
+	return facts, op.Storage.ClaimServices(ctx, next)
+}
+
+// Reactivate lets another release continue in an active channel, with the present shares and
+// stages. It waits until all processes have converged. For an idle channel, it is [Store.Activate].
+func (s *Store) Reactivate(ctx context.Context, channel string, release sdk.Release) (Doc, error) {
+	op, err := beginOperation(ctx, s, channel)
+	if err != nil {
+		return Doc{}, err
+	}
+	if !op.Doc.IsActive() {
+		return s.Activate(ctx, channel, release)
+	}
+	op.ObserveProcesses(ctx, nil)
+	if err := op.Check(ctx, preflight.Begin, nil); err != nil {
+		return op.Doc, err
+	}
+	next := transition.NextRevision(op.Doc.Channel)
+	next.Release.ID, next.Release.Stable, next.Release.Jitter = release.ID, release.Stable, cmp.Or(release.Jitter, next.Release.Jitter)
+	next.Services = s.settings.ExtendServices(next.Services)
+	completeVersions(op, next, release.Stable)
+	if err := s.ClaimServices(ctx, next); err != nil {
+		return op.Doc, err
+	}
+	if err := op.Publish(ctx, next, nil, "continue as "+release.ID); err != nil {
+		return op.Doc, err
+	}
+	return op.Doc, op.AwaitConverged(ctx)
+}
+
+// Fence writes the store's fence into the channel's document, if the document has another one.
+// From then on, a runner with a lower fence cannot publish.
+func (s *Store) Fence(ctx context.Context, channel string) (Doc, error) {
+	op, err := beginOperation(ctx, s, channel)
+	if err != nil {
+		return Doc{}, err
+	}
+	if op.Doc.Release.Fence == s.settings.Fence {
+		return op.Doc, nil
+	}
+	next, err := transition.RequestReports(op.Doc.Channel)
+	return op.Doc, op.Publish(ctx, next, err, "fence")
+}
+
+// minJitter stands for no random delay in a channel's document, because 0 there means that the
+// settings for all processes apply.
+const minJitter = sdk.Duration(time.Millisecond)
+
+// chooseJitter returns the upper limit of the random delay before the writes that each step of a
+// release causes. It depends on the number of processes and registry records that are written. It
+// returns 0 if an operator has set the limit for all processes.
+func chooseJitter(ctx context.Context, op *operation) (sdk.Duration, error) {
+	ix, err := op.Storage.Index(ctx)
+	if err != nil || ix.Settings.JitterMax != nil {
+		return 0, err
+	}
+	writers := 0
+	op.Roster.WithLock(func(r *roster.Roster) {
+		present, _ := r.PresentAndMissing()
+		writers = max(len(present)+op.Scope.Undelayed, r.RegisteredInstanceCount)
+	})
+	return max(minJitter, sdk.Duration(RecommendedJitter(writers))), nil
+}
+
+// RecommendedJitter returns the upper limit of the random delay that spreads the writes of this number
+// of processes or records, so that the registry can handle them. Each release uses it, unless its
+// plan or the settings for all processes have another limit.
+func RecommendedJitter(writers int) time.Duration {
+	return jitter.Advise(writers, jitter.WritesPerSecond)
+}

@@ -1,0 +1,140 @@
+package store
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/bluegreen-go/bluegreen/internal/control/fleet"
+	"github.com/bluegreen-go/bluegreen/internal/control/fleet/roster"
+	"github.com/bluegreen-go/bluegreen/internal/control/store/transition"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// Share sets the traffic weights of the colours for new requests. Before a colour gets its first
+// share, Share waits until all processes have converged and the colour's consumers have joined their
+// groups. After the publish it always waits until all processes have converged.
+func (s *Store) Share(ctx context.Context, channel string, share sdk.PerColor[int]) (Doc, error) {
+	op, err := beginOperation(ctx, s, channel)
+	if err != nil {
+		return Doc{}, err
+	}
+	for _, c := range sdk.Colors {
+		if share.Of(c) > 0 {
+			if err := RefuseIfOtherOperatorDrains(ctx, op, c); err != nil {
+				return op.Doc, err
+			}
+		}
+	}
+	next, err := transition.SetShare(op.Doc.Channel, share)
+	if err != nil {
+		return op.Doc, err
+	}
+	if err := AwaitNoFaults(ctx, op, share); err != nil {
+		return op.Doc, err
+	}
+	if err := CheckDifferences(ctx, op, next); err != nil {
+		return op.Doc, err
+	}
+	if err := prepareFirstShare(ctx, op, next); err != nil {
+		return op.Doc, err
+	}
+	moveWorkInLoadTest(op, next)
+	if err := op.Publish(ctx, next, nil, fmt.Sprintf("share %d:%d", share.Blue, share.Green)); err != nil {
+		return op.Doc, err
+	}
+	return op.Doc, op.AwaitConverged(ctx)
+}
+
+// moveWorkInLoadTest sets the stage of the colour that a load test relieves. Without a share, the colour leaves its base
+// groups, workers and jobs, as it will in the drain. It stays at stage consuming, so that its caches remain fresh and
+// one publish gives it everything back.
+func moveWorkInLoadTest(op *operation, next *sdk.Channel) {
+	stable := next.Release.Stable
+	if c := op.Settings.Course; c == nil || !c.TestsLoad || stable == sdk.Neutral || next.Stage.Of(stable) != sdk.Full {
+		return
+	}
+	hasWork := func(r sdk.Report) bool {
+		return slices.Contains(r.Caps, sdk.KindMQ) || slices.Contains(r.Caps, sdk.KindJob)
+	}
+	switch color := stable.Other(); {
+	case next.Share.Of(color) > 0:
+		next.Stage = next.Stage.With(color, sdk.Full)
+	case slices.ContainsFunc(reportsOfColor(op, color), hasWork):
+		next.Stage = next.Stage.With(color, min(next.Stage.Of(color), sdk.Consuming))
+	}
+}
+
+// Promote makes a colour full, so that it also runs the base consumer groups and jobs. It waits
+// until all processes have converged.
+func (s *Store) Promote(ctx context.Context, channel string, color sdk.Color) (Doc, error) {
+	op, err := beginOperation(ctx, s, channel)
+	if err != nil {
+		return Doc{}, err
+	}
+	if err := RefuseIfOtherOperatorDrains(ctx, op, color); err != nil {
+		return op.Doc, err
+	}
+	if !op.Doc.IsActive() || op.Doc.Stage.Of(color) != sdk.Full {
+		next, err := transition.Promote(op.Doc.Channel, color)
+		if err == nil {
+			err = AwaitNoFaults(ctx, op, exclusiveShare(color))
+		}
+		if err := op.Publish(ctx, next, err, "promote "+color.String()); err != nil {
+			return op.Doc, err
+		}
+	}
+	return op.Doc, op.AwaitConverged(ctx)
+}
+
+// exclusiveShare returns the split in which a colour gets all requests.
+func exclusiveShare(color sdk.Color) sdk.PerColor[int] { return sdk.PerColor[int]{}.With(color, 1) }
+
+// prepareFirstShare prepares the publish of next, if a colour gets its first share with it. It waits
+// until all processes have converged. Then the colour's consumers take over their groups, in a
+// publish of its own: otherwise the other colour would handle the first messages of its requests.
+// It raises the revision of next accordingly.
+func prepareFirstShare(ctx context.Context, op *operation, next *sdk.Channel) error {
+	for _, c := range sdk.Colors {
+		if op.Doc.Share.Of(c) > 0 || next.Share.Of(c) == 0 {
+			continue
+		}
+		if op.Settings.ProtectsUsers() && op.Doc.Stage.Of(c) > sdk.Registered { // it has had a share, so callers know it
+			continue
+		}
+		if err := op.AwaitConverged(ctx); err != nil {
+			return err
+		}
+		if op.Doc.Stage.Of(c) != sdk.Registered || !hasConsumers(op, c) {
+			continue
+		}
+		consuming := transition.NextRevision(op.Doc.Channel)
+		consuming.Stage = consuming.Stage.With(c, sdk.Consuming)
+		if err := op.Publish(ctx, consuming, nil, "consumers of "+c.String()+" join"); err != nil {
+			return err
+		}
+		if err := op.AwaitConverged(ctx); err != nil {
+			return err
+		}
+		next.Revision = op.Doc.Revision + 1
+	}
+	return nil
+}
+
+// reportsOfColor returns the last reports of the colour's processes.
+func reportsOfColor(op *operation, color sdk.Color) (reports []sdk.Report) {
+	isOwn := fleet.MatchColor(op.Doc.Channel, color)
+	op.Roster.WithLock(func(r *roster.Roster) {
+		present, _ := r.PresentAndMissing()
+		for _, m := range present {
+			if isOwn(m.Report.Identity) {
+				reports = append(reports, m.Report)
+			}
+		}
+	})
+	return reports
+}
+
+func hasConsumers(op *operation, color sdk.Color) bool {
+	return slices.ContainsFunc(reportsOfColor(op, color), func(rep sdk.Report) bool { return slices.Contains(rep.Caps, sdk.KindMQ) })
+}

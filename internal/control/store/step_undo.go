@@ -1,0 +1,103 @@
+package store
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/bluegreen-go/bluegreen/internal/control/store/documents"
+	"github.com/bluegreen-go/bluegreen/internal/control/store/transition"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// Undo publishes the rules of an earlier revision again, with a new revision. Revision 0 stands
+// for the last one with different rules. Undo waits like the operation that makes the same
+// change, and refuses the same changes as the function [Store.Undo]. The error wraps [ErrNotFound] if
+// the history does not have the revision.
+func (s *Store) Undo(ctx context.Context, channel string, revision int64) (Doc, error) {
+	op, err := beginOperation(ctx, s, channel)
+	if err != nil {
+		return Doc{}, err
+	}
+	next, to, err := documentForUndo(ctx, s, op.Doc, revision)
+	if err != nil {
+		return op.Doc, err
+	}
+	if transition.HaveSameRules(op.Doc.Channel, next) {
+		return op.Doc, op.AwaitConverged(ctx)
+	}
+	if next.IsActive() && !changesOnlyShares(op.Doc.Channel, next) {
+		if err := op.AwaitConverged(ctx); err != nil {
+			return op.Doc, err
+		}
+		if err := prepareFirstShare(ctx, op, next); err != nil {
+			return op.Doc, err
+		}
+	}
+	if err := op.Publish(ctx, next, nil, fmt.Sprintf("undo to revision %d", to)); err != nil {
+		return op.Doc, err
+	}
+	return op.Doc, op.AwaitConverged(ctx)
+}
+
+// Undone returns the document that Store.Undo would publish over doc. Store.Undone has the
+// details.
+func (s *Store) Undone(ctx context.Context, doc Doc, revision int64) (*sdk.Channel, error) {
+	next, _, err := documentForUndo(ctx, s, doc, revision)
+	return next, err
+}
+
+func documentForUndo(ctx context.Context, s *Store, doc Doc, revision int64) (next *sdk.Channel, to int64, err error) {
+	entries, err := s.History(ctx, doc.Name)
+	if err != nil {
+		return nil, 0, err
+	}
+	was, err := findEarlierDocument(doc, entries, revision)
+	if err != nil {
+		return nil, 0, err
+	}
+	next, err = transition.Undo(doc.Channel, was)
+	return next, was.Revision, err
+}
+
+// missingRevisionError means that the history lacks a revision. It wraps [ErrNotFound], but
+// omits its text, because the channel exists.
+type missingRevisionError string
+
+func (e missingRevisionError) Error() string { return string(e) }
+func (missingRevisionError) Unwrap() error   { return ErrNotFound }
+
+// findEarlierDocument returns a document of the history. Revision 0 stands for the last one with
+// different rules.
+func findEarlierDocument(doc Doc, entries []documents.Entry, revision int64) (*sdk.Channel, error) {
+	if revision >= doc.Revision {
+		return nil, transition.NewRuleError(transition.RuleStepOrder, doc.Channel, textRevisionNotOlder.NewError(revision, doc.Revision))
+	}
+	for _, e := range slices.Backward(entries) {
+		if e.Revision >= doc.Revision || revision > 0 && e.Revision != revision {
+			continue
+		}
+		ch, err := e.Channel()
+		if err != nil {
+			return nil, textInRevision.NewError(doc.Name, e.Revision, err)
+		}
+		if revision > 0 || !transition.HaveSameRules(doc.Channel, ch) {
+			return ch, nil
+		}
+	}
+	if revision == 0 {
+		return nil, missingRevisionError(fmt.Sprintf("channel %s: nothing to undo: all revisions in the history have the same rules", doc.Name))
+	}
+	return nil, missingRevisionError(fmt.Sprintf("channel %s: revision %d is not in the history, which keeps only the last %d revisions", doc.Name, revision, documents.MaxHistoryEntries))
+}
+
+// changesOnlyShares reports whether the change needs no wait before the publish: no stage changes, and
+// no colour gets its first share or loses its last one.
+func changesOnlyShares(a, b *sdk.Channel) bool {
+	for _, c := range sdk.Colors {
+		if a.Stage.Of(c) != b.Stage.Of(c) || (a.Share.Of(c) > 0) != (b.Share.Of(c) > 0) {
+			return false
+		}
+	}
+	return true
+}

@@ -1,0 +1,332 @@
+package store
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/internal/control/fleet"
+	"github.com/bluegreen-go/bluegreen/internal/control/fleet/roster"
+	"github.com/bluegreen-go/bluegreen/internal/control/store/certificate"
+	"github.com/bluegreen-go/bluegreen/internal/control/store/documents"
+	"github.com/bluegreen-go/bluegreen/internal/control/store/transition"
+	"github.com/bluegreen-go/bluegreen/internal/message"
+	"github.com/bluegreen-go/bluegreen/internal/wait/backoff"
+	"github.com/bluegreen-go/bluegreen/internal/wait/pause"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// SetDeadline withdraws the colour in the next document. It keeps a deadline that is already published.
+func SetDeadline(op *operation, next *sdk.Channel, color sdk.Color) {
+	now := time.Now()
+	next.Drains = transition.WithDrain(next, color, sdk.Drain{By: op.Settings.Author, Since: now, Deadline: now.Add(op.Settings.AbortLimit)})
+}
+
+// withdrawal is the drain of a colour that has a deadline. Several operations may run the same one: each
+// accepts the publishes of the others.
+type withdrawal struct {
+	*drain
+	deadline time.Time       // by the local clock
+	openWork []fleet.Blocker // the blockers of the last check that count only until the deadline
+}
+
+func (d *drain) newWithdrawal() *withdrawal {
+	left := min(time.Until(d.op.Doc.Drains.Of(d.color).Deadline), d.op.Doc.TimeToDeadline(d.color))
+	if d.op.Settings.Force {
+		left = min(left, d.op.Settings.Timeout)
+	}
+	return &withdrawal{drain: d, deadline: time.Now().Add(left)}
+}
+
+// AwaitWithdrawalInForce waits until all processes have converged; for those of the withdrawn colour only
+// until the deadline. It publishes nothing.
+func (d *drain) AwaitWithdrawalInForce(ctx context.Context) error {
+	op, w, doc := d.op, d.newWithdrawal(), ToFleetDocument(d.op.Doc)
+	for elapsed := op.Storage.Documents().StartStopwatch(); ; {
+		err := op.Await(ctx, "converged", op.Settings.Timeout-elapsed(), func(r *roster.Roster) []fleet.Blocker {
+			waived := doc
+			waived.Channel = doc.Clone()
+			waived.Waived = op.WaiveFaultyServices(r, op.IsInterchangeable).Waived
+			found := certificate.CheckWithdrawalConverged(r.Roster, waived, d.color, op.RequiredProcesses)
+			if w.openWork = found.UntilDeadline; time.Now().Before(w.deadline) {
+				return fleet.SortBlockers(slices.Concat(found.Firm, found.UntilDeadline))
+			}
+			return fleet.SortBlockers(found.Firm)
+		})
+		if err == nil {
+			break
+		}
+		if err := w.acceptOtherPublish(ctx, err); err != nil {
+			return err
+		}
+	}
+	if len(w.openWork) > 0 {
+		op.Warn(textStopUnconfirmed.New(fleet.DescribeAll(w.openWork)))
+	}
+	return nil
+}
+
+// maxBrokerWait limits the search for consumers without the SDK, because users may wait for the old code.
+const maxBrokerWait = 3 * time.Second
+
+// FinishWithdrawal takes a withdrawn colour out and certifies it. It waits for the colour until the
+// published deadline, and for all other processes within the store's limit.
+func (d *drain) FinishWithdrawal(ctx context.Context) (*Certificate, error) {
+	op, w := d.op, d.newWithdrawal()
+	earlier := w.currentCertificate(ctx)
+	if err := w.takeOutByDeadline(ctx); err != nil {
+		return nil, err
+	}
+	out := ToFleetDocument(op.Doc)
+	listing, cancel := context.WithTimeout(ctx, maxBrokerWait)
+	d.uncoveredWork = findUncoveredWork(listing, op, d.color)
+	cancel()
+	quiet, err := w.awaitQuiet(ctx, earlier != nil)
+	if err != nil {
+		return nil, err
+	}
+	if c := w.currentCertificate(ctx); c != nil && (earlier == nil || !c.At.Equal(earlier.At)) {
+		return c, nil // another operation was faster, and a deployment may already rely on its certificate
+	}
+	op.Roster.WithLock(func(r *roster.Roster) {
+		w.abandon(certificate.UnknownWorkBlockers(r.Roster, out, d.color))
+		d.finishing = fleet.SortBlockers(certificate.FinishingJobBlockers(r.Roster, out.Channel, d.color))
+	})
+	if len(d.finishing) > 0 {
+		op.Warn(textRunsFinish.New(fleet.DescribeAll(d.finishing)))
+	}
+	if earlier != nil {
+		w.abandon(earlier.Abandoned)
+	}
+	return d.issueCertificate(ctx, out.Revision, quiet)
+}
+
+// currentCertificate returns the valid certificate of the colour, or nil if there is none or it cannot be
+// read.
+func (w *withdrawal) currentCertificate(ctx context.Context) *Certificate {
+	if c, err := CheckCertificate(ctx, w.op.Storage, w.op.Doc, w.color, nil); err == nil && c != nil && c.Drained {
+		return c
+	}
+	return nil
+}
+
+// takeOutByDeadline takes the colour out when its work has ended, at the latest at the deadline. After an outage
+// it also waits for callers that are reconnecting: they may still send new requests to the colour.
+func (w *withdrawal) takeOutByDeadline(ctx context.Context) error {
+	op := w.op
+	if op.Doc.Stage.Of(w.color) == sdk.Out {
+		return nil
+	}
+	limit := time.Until(w.deadline)
+	if op.IsOutage() && !op.Settings.Force {
+		limit = max(limit, time.Second) // it begins to count when the time to reconnect is over
+	}
+	if err := w.await(ctx, "the end of the work on "+w.color.String(), limit); err != nil && !isTimeout(err) {
+		return err
+	}
+	if w.abandon(w.openWork); len(w.openWork) > 0 {
+		op.Warn(textWorkAtDeadline.New(message.Color(w.color)))
+	}
+	for attempt := 1; op.Doc.Stage.Of(w.color) != sdk.Out; attempt++ {
+		err := w.takeOutWhenOtherColorServes(ctx)
+		if attempt < documents.MaxAttempts {
+			err = w.acceptOtherPublish(ctx, err)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// takeOutWhenOtherColorServes takes the colour out. If a missing process prevents the proof that the other colour
+// serves, a rollback first waits until that process is back or ignored.
+func (w *withdrawal) takeOutWhenOtherColorServes(ctx context.Context) error {
+	err := w.takeOut(ctx, "abort")
+	left := w.op.TimeLeftToReconnect()
+	if refusal, ok := errors.AsType[*transition.RuleError](err); !ok || refusal.Rule != transition.RuleS2 || left <= 0 {
+		return err
+	}
+	if err := w.await(ctx, "converged", left+time.Second); err != nil && !isTimeout(err) { // the last read must begin after that time
+		return err
+	}
+	if w.op.Doc.Stage.Of(w.color) == sdk.Out { // another operation was faster
+		return nil
+	}
+	return w.takeOut(ctx, "abort")
+}
+
+// maxDefaultQuietTime keeps callers with long timeouts from delaying the way back.
+const maxDefaultQuietTime = 4 * time.Second
+
+// awaitQuiet waits until no work has started on the colour for the quiet time, which it returns. After the
+// deadline, the quiet time does not start again.
+func (w *withdrawal) awaitQuiet(ctx context.Context, wasCertified bool) (time.Duration, error) {
+	op, color := w.op, w.color
+	if err := w.awaitIdle(ctx); err != nil {
+		return 0, err
+	}
+	for {
+		var before map[string]certificate.StartCounts
+		op.Roster.WithLock(func(r *roster.Roster) {
+			before = certificate.CollectStartCounts(r.Roster, op.Doc.Name, color, fleet.MatchColor(op.Doc.Channel, color))
+		})
+		if wasCertified || len(before) == 0 {
+			w.abandon(w.openWork)
+			return 0, nil
+		}
+		quiet := op.Settings.QuietTime
+		if !op.Settings.IsQuietTimeSet {
+			quiet = min(quiet, op.MaxCallTransitTime(), maxDefaultQuietTime)
+		}
+		started, err := w.observeQuietTime(ctx, quiet, before)
+		if err != nil {
+			return 0, err
+		}
+		if len(started) == 0 || !time.Now().Before(w.deadline) {
+			w.abandon(slices.Concat(w.openWork, started))
+			return quiet, nil
+		}
+		op.Settings.Emit(Restarted{Channel: op.Doc.Name, What: "quiet time of " + color.String(), Why: started})
+		if !pause.For(ctx, op.Settings.PollInterval) {
+			return 0, context.Cause(ctx)
+		}
+	}
+}
+
+// observeQuietTime returns the work that starts on the colour within the time, and its instances that stay
+// enabled.
+func (w *withdrawal) observeQuietTime(ctx context.Context, quiet time.Duration, before map[string]certificate.StartCounts) (blockers []fleet.Blocker, err error) {
+	op := w.op
+	if err := op.Delay(ctx, msgQuietTime.New(message.Color(w.color)), quiet); err != nil {
+		return nil, err
+	}
+	if err := w.probe(ctx); err != nil {
+		return nil, err
+	}
+	if err := w.awaitIdle(ctx); err != nil {
+		return nil, err
+	}
+	if err := op.ReadRegistry(ctx); err != nil {
+		return nil, err
+	}
+	op.Roster.WithLock(func(r *roster.Roster) {
+		blockers = append(certificate.StartedWorkBlockers(r.Roster, op.Doc.Channel, w.color, before), certificate.UnreportedInstanceBlockers(r.Roster, op.Doc.Channel, w.color)...)
+	})
+	return fleet.SortBlockers(blockers), nil
+}
+
+// awaitIdle waits until all processes have converged and the colour, which is out, has no work.
+func (w *withdrawal) awaitIdle(ctx context.Context) error {
+	op, limit := w.op, max(w.op.Settings.Timeout, time.Until(w.deadline))
+	if len(op.ForcedWaits) > 0 {
+		limit = 0
+	}
+	err := w.await(ctx, "converged", limit)
+	if failed, ok := errors.AsType[*WaitError](err); ok && failed.Cause == nil && op.Settings.Force {
+		op.ForcedWaits = append(op.ForcedWaits, fmt.Sprintf("converged at revision %d: %s", op.Doc.Revision, fleet.Summarize(failed.Holds)))
+		return nil
+	}
+	return err
+}
+
+// maxReportWait limits how long the reports of the colour are awaited after the deadline. Without this
+// wait, a certificate would list healthy processes as abandoned.
+const maxReportWait = 2 * time.Second
+
+// await waits until the current document has no blockers, and asks for new reports from time to time.
+// Later revisions do not restart the wait.
+func (w *withdrawal) await(ctx context.Context, what string, limit time.Duration) error {
+	op, doc, began := w.op, ToFleetDocument(w.op.Doc), time.Now()
+	isBehind := func(b fleet.Blocker) bool { return b.Kind == fleet.KindBehind }
+	findBlockers := func(r *roster.Roster) []fleet.Blocker {
+		found := certificate.CheckWithdrawal(r.Roster, doc, w.color, op.RequiredProcesses)
+		w.openWork = found.UntilDeadline
+		if time.Now().Before(w.deadline) || time.Since(began) < min(limit, maxReportWait) && slices.ContainsFunc(w.openWork, isBehind) {
+			return fleet.SortBlockers(slices.Concat(found.Firm, found.UntilDeadline))
+		}
+		return fleet.SortBlockers(found.Firm)
+	}
+	elapsed := op.Storage.Documents().StartStopwatch()
+	intervals := backoff.Policy{First: firstRefreshInterval(op), Max: maxRefreshInterval}.Start()
+	for {
+		err := op.WithoutForce().Await(ctx, what, min(intervals.Next(), limit-elapsed()), findBlockers)
+		failed, ok := errors.AsType[*WaitError](err)
+		switch {
+		case !ok:
+			return err
+		case failed.Cause != nil:
+			err = w.acceptOtherPublish(ctx, err)
+		case elapsed() >= limit:
+			failed.After = elapsed() // not only the last interval
+			return err
+		case slices.ContainsFunc(failed.Holds, mayBeOutdated):
+			err = w.probe(ctx)
+		default:
+			err = nil
+		}
+		if err != nil {
+			return err
+		}
+	}
+}
+
+// mayBeOutdated reports whether a blocker can end without a new report of its process.
+func mayBeOutdated(b fleet.Blocker) bool {
+	return b.Kind == fleet.KindBusy || b.Kind == fleet.KindBlind || b.Kind == certificate.KindUndrained
+}
+
+// probe makes all processes report again. A publish of another operation has the same effect.
+func (w *withdrawal) probe(ctx context.Context) error {
+	next, err := transition.RequestReports(w.op.Doc.Channel)
+	return w.acceptOtherPublish(ctx, w.op.Publish(ctx, next, err, "probe: fresh counters of "+w.color.String()))
+}
+
+// acceptOtherPublish continues with the newest document after a conflict, if the colour is still withdrawn
+// with the same deadline. Otherwise it returns cause.
+func (w *withdrawal) acceptOtherPublish(ctx context.Context, cause error) error {
+	if !errors.Is(cause, sdk.ErrConflict) {
+		return cause
+	}
+	was := w.op.Doc.Drains.Of(w.color).Deadline
+	if err := w.op.ReloadDocument(ctx); err != nil {
+		return err
+	}
+	if doc := w.op.Doc; !doc.IsWithdrawn(w.color) || !doc.Drains.Of(w.color).Deadline.Equal(was) {
+		return cause
+	}
+	return nil
+}
+
+// abandon adds blockers to the certificate. An earlier entry of the same process and kind stays.
+func (w *withdrawal) abandon(blockers []fleet.Blocker) {
+	key := func(b fleet.Blocker) [3]string { return [3]string{b.Service, b.Boot, string(b.Kind)} }
+	isListed := map[[3]string]bool{}
+	for _, b := range w.abandoned {
+		isListed[key(b)] = true
+	}
+	for _, b := range blockers {
+		if !isListed[key(b)] {
+			w.abandoned = append(w.abandoned, b)
+		}
+	}
+}
+
+// maxAbandonedInCertificate keeps the certificate of a large fleet small.
+const maxAbandonedInCertificate = 100
+
+// recordAbandonedWork completes the certificate of a withdrawn colour.
+func (d *drain) recordAbandonedWork(c *Certificate) {
+	hasWork := map[string]bool{}
+	for _, b := range d.abandoned {
+		hasWork[b.Boot] = true
+	}
+	for i := range c.Roster {
+		c.Roster[i].Abandoned = hasWork[c.Roster[i].Boot]
+	}
+	listed := min(len(d.abandoned), maxAbandonedInCertificate)
+	c.Deadline, c.Finishing = d.op.Doc.Drains.Of(d.color).Deadline, d.finishing[:min(len(d.finishing), maxAbandonedInCertificate)]
+	c.Abandoned, c.MoreAbandoned = fleet.SortBlockers(d.abandoned)[:listed], len(d.abandoned)-listed
+}

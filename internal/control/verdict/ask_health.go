@@ -1,0 +1,74 @@
+package verdict
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/internal/control/fleet/reporting"
+	"github.com/bluegreen-go/bluegreen/internal/control/plan"
+	"github.com/bluegreen-go/bluegreen/internal/message"
+	"github.com/bluegreen-go/bluegreen/internal/report/reportread"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// Need is the evidence that a gate with [plan.Health] needs to pass. Without it, the answer is [NoData]
+// or [NoAnswer].
+type Need int
+
+// The values of [Need].
+const (
+	// NotWorse passes unless the new code is worse.
+	NotWorse Need = iota
+	// Cleared also needs [Health.IsStepCleared]. It ends an automatic hold.
+	Cleared
+	// Final also needs that nothing looks worse, and that no report of the new code is missing.
+	// It comes before the old code is replaced.
+	Final
+	// Acceptable is like [NotWorse], but an operation that has only failed is a finding already. It comes before an
+	// operator accepts the new code.
+	Acceptable
+)
+
+func (k *Evaluator) checkHealth(ctx context.Context, settings *plan.Health, s Subject) (a Answer) {
+	ch, err := k.Document(ctx, s.Channel)
+	if err != nil {
+		return checkErrorAnswer(err)
+	}
+	scope := reporting.ScopeOf(ch)
+	reports, unreadable := scope.Select(k.Agents(reportread.WithSelection(ctx, scope.Includes)))
+	t := Trial{
+		Channel: ch, New: s.Color, Settings: settings, Reports: reports, Now: time.Now(), pace: s.Pace,
+		Accepted: s.Accepted, Overload: s.Overload, Unchanged: s.Unchanged, Bystanders: s.Bystanders, isFinal: s.Need == Final, precedesAcceptance: s.Need == Acceptable,
+	}
+	known, _ := k.monitors.LoadOrStore(s.Channel, &Monitor{})
+	m := known.(*Monitor)
+	h := m.Judge(ctx, t, unreadable, k.Load)
+	switch {
+	case h != nil && h.State == Worse:
+		a = newAnswer(Fails, h.Message())
+	case unreadable != nil:
+		return checkErrorAnswer(fmt.Errorf("agents: %w", unreadable))
+	case h == nil:
+		return newAnswer(Passes, textNoTraffic.New(message.Color(s.Color)))
+	case s.Need == Final && (!hasFreshReport(&t) || m.hasReconnectingProcess(s.Color)):
+		return newAnswer(NoAnswer, textNoFreshReport.New(message.Color(s.Color), ch.Revision))
+	case s.Need == Final && len(h.Findings) > 0, s.Need == Cleared && !h.IsStepCleared:
+		a = newAnswer(NoData, h.Message())
+	case len(h.Awaited) > 0:
+		a = newAnswer(NoData, textAwaited.New(listNames(h.Awaited), h.Message()))
+	default:
+		a = passOrAwaitJobs(&t, h)
+	}
+	a.Health = h
+	return a
+}
+
+// hasFreshReport reports whether a process of the new code has reported under the present rules.
+func hasFreshReport(t *Trial) bool {
+	return slices.ContainsFunc(t.Reports, func(r sdk.Report) bool {
+		c, _ := r.Of(t.Channel.Name)
+		return r.Identity.Color == t.New && t.Channel.Has(r.Identity.Service) && c.Revision >= t.Channel.Revision
+	})
+}

@@ -1,0 +1,166 @@
+// Package message represents a text for operators as a stable code with arguments. A translation
+// depends on the code only, so the English text can be reworded.
+//
+// A package declares each kind of message once, and creates messages from it:
+//
+//	var tooFew = Declare("blocker.too-few", "%d of %d processes")
+//
+//	m := tooFew.New(1, 2)
+package message
+
+import (
+	"encoding/json"
+	"fmt"
+
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// Message is a text for operators. It is immutable, and messages with the same content are equal
+// under ==. The zero Message is the empty text.
+type Message struct {
+	code string
+	text string
+	args string // JSON array of messages; a slice would not be comparable
+}
+
+// Text returns a message without a code. It is the same in every language.
+func Text(text string) Message { return Message{text: text} }
+
+// Code returns the code of the message. It is empty for the result of [Text].
+func (m Message) Code() string { return m.code }
+
+// String returns the English text.
+func (m Message) String() string { return m.text }
+
+// IsZero reports whether m is the zero Message.
+func (m Message) IsZero() bool { return m == Message{} }
+
+// OrText returns m if text is its English text, and otherwise [Text] of it. It serves types that
+// have a message next to an exported text, which a caller or a decoder may have set.
+func (m Message) OrText(text string) Message {
+	if m.text != text {
+		return Text(text)
+	}
+	return m
+}
+
+// Args returns the arguments. An argument that was not a Message is returned as its [Text].
+func (m Message) Args() (args []Message) {
+	_ = json.Unmarshal([]byte(m.args), &args) // fails only if there are no arguments
+	return args
+}
+
+// Translate returns the text in another language. formats maps codes to formats for [fmt.Sprintf],
+// which get every argument as a translated string: they use only %s and %[n]s. If formats lacks the
+// code, Translate returns the English text and false.
+func (m Message) Translate(formats map[string]string) (text string, ok bool) {
+	format, ok := formats[m.code]
+	if !ok {
+		return m.text, false
+	}
+	var args []any
+	for _, arg := range m.Args() {
+		translated, _ := arg.Translate(formats)
+		args = append(args, translated)
+	}
+	return fmt.Sprintf(format, args...), true
+}
+
+// messageJSON is the JSON form of a message with a code. It includes the English text, for readers that
+// do not know the code.
+type messageJSON struct {
+	Code string    `json:"code"`
+	Args []Message `json:"args,omitempty"`
+	Text string    `json:"text"`
+}
+
+// MarshalJSON returns a string for a message without a code, and otherwise an object.
+func (m Message) MarshalJSON() ([]byte, error) {
+	if m.code == "" {
+		return json.Marshal(m.text)
+	}
+	return json.Marshal(messageJSON{m.code, m.Args(), m.text})
+}
+
+// UnmarshalJSON reads the output of [Message.MarshalJSON]. It accepts codes that are not declared.
+func (m *Message) UnmarshalJSON(data []byte) error {
+	var text string
+	if json.Unmarshal(data, &text) == nil {
+		*m = Text(text)
+		return nil
+	}
+	var e messageJSON
+	if err := json.Unmarshal(data, &e); err != nil {
+		return err
+	}
+	*m = Message{e.Code, e.Text, encodeArgs(e.Args)}
+	return nil
+}
+
+func encodeArgs(args []Message) string {
+	if len(args) == 0 {
+		return ""
+	}
+	data, _ := json.Marshal(args) // a Message consists of strings, which always encode
+	return string(data)
+}
+
+var (
+	blueFormat      = Declare("blue", "blue")
+	greenFormat     = Declare("green", "green")
+	semicolonFormat = Declare("list", "%s; %s")
+	commaFormat     = Declare("enumeration", "%s, %s")
+)
+
+// Color returns the name of a colour as a message.
+func Color(c sdk.Color) Message {
+	switch c {
+	case sdk.Blue:
+		return blueFormat.New()
+	case sdk.Green:
+		return greenFormat.New()
+	default:
+		return Text(c.String())
+	}
+}
+
+// Join returns the messages as one, separated by semicolons. It skips zero messages.
+func Join(messages ...Message) Message { return joinMessages(semicolonFormat, messages) }
+
+// JoinWithCommas is like [Join], but separates the messages by commas.
+func JoinWithCommas(messages ...Message) Message { return joinMessages(commaFormat, messages) }
+
+// JoinWith is like [Join], for a format that takes two messages.
+func JoinWith(pair Format, messages ...Message) Message { return joinMessages(pair, messages) }
+
+func joinMessages(pair Format, messages []Message) (joined Message) {
+	if len(messages) > 2 { // in halves, because each level of nesting is encoded again
+		half := len(messages) / 2
+		messages = []Message{joinMessages(pair, messages[:half]), joinMessages(pair, messages[half:])}
+	}
+	for _, m := range messages {
+		switch {
+		case joined.IsZero():
+			joined = m
+		case !m.IsZero():
+			joined = pair.New(joined, m)
+		}
+	}
+	return joined
+}
+
+// MarshalYAML returns the JSON form as one string, which is quicker to read again than nested YAML.
+func (m Message) MarshalYAML() (any, error) {
+	data, err := m.MarshalJSON()
+	return string(data), err
+}
+
+// UnmarshalYAML reads the output of [Message.MarshalYAML]. A damaged message becomes the zero Message, because a
+// text must not make its document unreadable.
+func (m *Message) UnmarshalYAML(decode func(any) error) error {
+	var data string
+	if decode(&data) != nil || m.UnmarshalJSON([]byte(data)) != nil {
+		*m = Message{}
+	}
+	return nil
+}
