@@ -55,8 +55,6 @@ linters:
           list-mode: lax
           files:
             - "$all"
-            - "!**/archived_yaml.go" # released methods whose signatures name that library
-            - "!**/archived_yaml_test.go"
           deny:
             - pkg: gopkg.in/yaml.v3
               desc: it is archived; use go.yaml.in/yaml/v3

@@ -89,9 +89,8 @@ type sentReport struct {
 }
 
 type namedPart struct {
-	name   string
-	part   Part
-	legacy *legacyPart
+	name string
+	part Part
 }
 
 type stats struct {
@@ -325,7 +324,7 @@ func (c *Client) WaitFor(ctx context.Context, channel string, revision int64) bo
 // AddPart adds a part that must follow the rules before the process counts as converged.
 func (c *Client) AddPart(name string, p Part) {
 	c.mu.Lock()
-	c.parts = append(c.parts, namedPart{name, p, &legacyPart{part: p}})
+	c.parts = append(c.parts, namedPart{name, p})
 	c.mu.Unlock()
 	c.Recheck()
 	c.reportSignal.Notify()

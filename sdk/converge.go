@@ -42,9 +42,6 @@ func (c *Client) checkConvergence() {
 		changed = changed || len(is.Blind) > 0 || was.Converged != is.Converged || was.Revision != is.Revision || !slices.Equal(was.Blind, is.Blind) ||
 			workChanged(ch, c.id.Color, was.Work, is.Work)
 	}
-	for _, p := range parts {
-		c.callSafely("part "+p.name, p.legacy.refresh)
-	}
 	observations, keys := c.collectObservations(parts, rules), c.addSections(&Report{}, parts)
 	c.mu.Lock()
 	changed = changed || observations.hasReportableChange(c.observations) || !slices.Equal(keys, c.sectionChangeKeys)

@@ -10,18 +10,18 @@ import (
 type fakeVersionSetPart struct {
 	fakeMessagePart
 
-	reports []LineReport
+	report LineReport
 }
 
-func (l *fakeVersionSetPart) Lines() []LineReport {
+func (l *fakeVersionSetPart) Section() any {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.reports
+	return l.report
 }
 
-func (l *fakeVersionSetPart) setReports(c *Client, lines ...LineReport) {
+func (l *fakeVersionSetPart) setReport(c *Client, report LineReport) {
 	l.mu.Lock()
-	l.reports = lines
+	l.report = report
 	l.mu.Unlock()
 	c.Recheck()
 	time.Sleep(time.Second)
@@ -50,11 +50,11 @@ func TestVersionSetsAreReported(t *testing.T) {
 			{LineReport{Line: "spark", Revision: 2, Open: []Units{{"3.5", 6, false}}}, 3},
 			{LineReport{Line: "spark", Revision: 2, Problem: "broken"}, 4},
 		} {
-			part.setReports(w.client, tt.line)
+			part.setReport(w.client, tt.line)
 			w.wantReportCount(r, before, tt.want)
 		}
-		if got, _ := r.last(t); !reflect.DeepEqual(got.Lines, part.reports) {
-			t.Errorf("got  %+v\nwant %+v", got.Lines, part.reports)
+		if got, _ := r.last(t); !reflect.DeepEqual(got.Lines, []LineReport{part.report}) {
+			t.Errorf("got  %+v\nwant %+v", got.Lines, part.report)
 		}
 	})
 }

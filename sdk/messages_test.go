@@ -14,7 +14,7 @@ type fakeMessagePart struct {
 	messages Messages
 }
 
-func (m *fakeMessagePart) Messages() Messages {
+func (m *fakeMessagePart) Section() any {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.messages

@@ -51,19 +51,17 @@ type v1ReportSection interface {
 // new report. A section that cannot be sent becomes a problem of the report.
 func (c *Client) addSections(r *Report, parts []namedPart) (changeKeys []string) {
 	for _, p := range parts {
+		s, ok := p.part.(SectionPart)
+		if !ok {
+			continue
+		}
 		c.callSafely("part "+p.name, func() {
-			values := p.legacy.sections()
-			if s, ok := p.part.(SectionPart); ok {
-				values = append(values, s.Section())
+			key, err := r.addSection(p.name, s.Section())
+			if err != nil {
+				key = fmt.Sprintf("section %s is omitted from the report: %v", p.name, err)
+				r.Problems = append(r.Problems, key)
 			}
-			for _, v := range values {
-				key, err := r.addSection(p.name, v)
-				if err != nil {
-					key = fmt.Sprintf("section %s is omitted from the report: %v", p.name, err)
-					r.Problems = append(r.Problems, key)
-				}
-				changeKeys = append(changeKeys, key)
-			}
+			changeKeys = append(changeKeys, key)
 		})
 	}
 	return append(changeKeys, c.addLostDocuments(r)...)

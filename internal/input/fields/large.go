@@ -22,5 +22,5 @@ func (w *validator) decodeInChunks(root *yaml.Node, into any) error {
 		defer func() { n.Content = whole }()
 		n.Content = []*yaml.Node{{Kind: yaml.ScalarNode, Tag: "!!merge", Value: "<<"}, parts}
 	}
-	return w.decode(root, into)
+	return root.Decode(into)
 }

@@ -12,7 +12,6 @@
 package fields
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -162,7 +161,6 @@ type validator struct {
 	checkedNodes  map[nodeTypePair]bool
 	problems      []*Problem
 	largeMappings []*yaml.Node // mappings with more than maxKeysPerChunk keys
-	archivedNode  reflect.Type // of the first checked type that has one, see typeShape
 }
 
 func (w *validator) addProblem(n *yaml.Node, at fieldPosition, err error) {
@@ -223,16 +221,14 @@ func (w *validator) checkCustomType(n *yaml.Node, t reflect.Type, at fieldPositi
 	if w.mode.Typed && n.Kind == yaml.ScalarNode {
 		n.Value = strings.TrimSpace(n.Value)
 	}
-	shape := shapeOf(t)
 	switch {
-	case !shape.isSeries:
-		w.archivedNode = cmp.Or(w.archivedNode, shape.archivedNode)
+	case !shapeOf(t).isSeries:
 	case n.Kind != yaml.ScalarNode:
 		t = reflect.SliceOf(t.Elem()) // the error then says that a list is expected
 	case n.ShortTag() == "!!binary" || n.Decode(new(any)) != nil:
 		setScalar(n, "!!str", n.Value) // the text counts, whatever its tag says
 	}
-	if err := w.decode(n, reflect.New(t).Interface()); err != nil {
+	if err := n.Decode(reflect.New(t).Interface()); err != nil {
 		w.addProblem(n, at, err)
 	}
 }

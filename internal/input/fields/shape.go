@@ -13,8 +13,6 @@ import (
 type typeShape struct {
 	decodesYAML bool // the type has its own UnmarshalYAML
 	decodesText bool // the type has its own UnmarshalText
-	// archivedNode is the Node type of gopkg.in/yaml.v3 if only that library can decode the type, and otherwise nil.
-	archivedNode reflect.Type
 	// isSeries means that the type is a slice, written as a list or as one text for its UnmarshalText.
 	isSeries   bool
 	fields     []structField
@@ -34,11 +32,8 @@ func shapeOf(t reflect.Type) *typeShape {
 		decodesYAML: pointer.Implements(reflect.TypeFor[yaml.Unmarshaler]()),
 		decodesText: pointer.Implements(reflect.TypeFor[encoding.TextUnmarshaler]()),
 	}
-	if node := findArchivedNodeType(pointer); node != nil {
-		shape.decodesYAML = true
-		if shape.isSeries = shape.decodesText && t.Kind() == reflect.Slice; !shape.isSeries {
-			shape.archivedNode = node
-		}
+	if shape.decodesText && t.Kind() == reflect.Slice {
+		shape.isSeries, shape.decodesYAML = true, true // the library decodes both forms
 	}
 	if t.Kind() == reflect.Struct {
 		shape.fields = listStructFields(t)

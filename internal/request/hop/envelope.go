@@ -4,6 +4,7 @@ import (
 	"crypto/hmac"
 	"crypto/sha256"
 	"encoding/base64"
+	"encoding/json"
 	"hash"
 	"net/http"
 	"strconv"
@@ -22,7 +23,6 @@ const (
 	replySignature reply = "wrong signature"
 	replyTime      reply = "wrong time"
 	replyNoRelease reply = "no release"
-	replyOfOldPeer reply = "refused" // the only reply of release 0.3.0
 )
 
 // maxAge is how far the time of a hop may be from the clock of its receiver.
@@ -30,17 +30,20 @@ const maxAge = time.Minute
 
 // Ticket is what the sender of a hop tells its peer.
 type Ticket struct {
-	Decisions string `json:"d"`
+	Decisions string
 	// IsLookup means that the sender lacks an asset. The peer must not look for it elsewhere.
-	IsLookup bool `json:"l,omitempty"`
+	IsLookup bool
 }
 
 // envelope has the ticket and the facts about the client's connection. Its text is
 //
 //	SIGNATURE;TIME;FLAGS;DECISIONS;ADDRESS;TLS;CONNECTION
 type envelope struct {
-	envelopeV1
-	sentAt     int64 // Unix seconds on the clock of the receiver; 0 in version 1
+	Ticket
+
+	remoteAddr string
+	tls        *clientTLS
+	sentAt     int64 // Unix seconds on the clock of the receiver
 	connection string
 
 	isGreeting       bool // only asks whether the peer would accept hops
@@ -54,7 +57,7 @@ func (e *envelope) flags() [4]*bool {
 
 func newEnvelope(t Ticket, r *http.Request, at time.Time) envelope {
 	return envelope{
-		envelopeV1: envelopeV1{t, r.RemoteAddr, describeTLS(r.TLS)}, sentAt: at.Unix(),
+		Ticket: t, remoteAddr: r.RemoteAddr, tls: describeTLS(r.TLS), sentAt: at.Unix(),
 		connection: strings.TrimSpace(strings.Join(r.Header["Connection"], ", ")), closes: r.Close, isHTTP10: !r.ProtoAtLeast(1, 1),
 	}
 }
@@ -92,19 +95,15 @@ func (s *signer) seal(e envelope, r *http.Request) string {
 			bits |= 1 << i
 		}
 	}
-	if e.TLS != nil {
-		tls = encodeJSON(e.TLS)
+	if e.tls != nil {
+		tls = encodeJSON(e.tls)
 	}
-	payload := strings.Join([]string{strconv.FormatInt(e.sentAt, 10), strconv.Itoa(bits), e.Decisions, e.RemoteAddr, tls, e.connection}, ";")
+	payload := strings.Join([]string{strconv.FormatInt(e.sentAt, 10), strconv.Itoa(bits), e.Decisions, e.remoteAddr, tls, e.connection}, ";")
 	return string(s.signRequest(payload, r)) + ";" + payload
 }
 
 func (s *signer) unseal(value string, r *http.Request) (e envelope, ok bool) {
-	signature, rest, isCurrent := strings.Cut(value, ";")
-	if !isCurrent {
-		e.envelopeV1, ok = s.unsealV1(value)
-		return e, ok
-	}
+	signature, rest, _ := strings.Cut(value, ";")
 	if !hmac.Equal([]byte(signature), s.signRequest(rest, r)) {
 		return e, false
 	}
@@ -114,13 +113,23 @@ func (s *signer) unseal(value string, r *http.Request) (e envelope, ok bool) {
 	for i, isSet := range e.flags() {
 		*isSet = bits&(1<<i) != 0
 	}
-	e.Decisions, e.RemoteAddr, ok = next(), next(), err == nil && e.sentAt != 0
+	e.Decisions, e.remoteAddr, ok = next(), next(), err == nil && e.sentAt != 0
 	if tls := next(); tls != "" {
-		e.TLS = new(clientTLS)
-		ok = ok && decodeJSON(tls, e.TLS)
+		e.tls = new(clientTLS)
+		ok = ok && decodeJSON(tls, e.tls)
 	}
 	e.connection = rest
 	return e, ok
+}
+
+func encodeJSON(v any) string {
+	text, _ := json.Marshal(v) // the types have nothing that can fail
+	return base64.RawURLEncoding.EncodeToString(text)
+}
+
+func decodeJSON(encoded string, into any) (ok bool) {
+	text, err := base64.RawURLEncoding.DecodeString(encoded)
+	return err == nil && json.Unmarshal(text, into) == nil
 }
 
 // IsHop reports whether a request claims to come from a peer.
@@ -132,11 +141,11 @@ func (l *Link) Accept(w http.ResponseWriter, r *http.Request, isInRelease func(T
 	s := l.signers.Get().(*signer)
 	e, isSigned := s.unseal(r.Header.Get(header), r)
 	l.signers.Put(s)
-	state, err := e.TLS.restore()
+	state, err := e.tls.restore()
 	switch {
 	case !isSigned || err != nil:
 		l.writeReply(w, replySignature)
-	case e.sentAt != 0 && !e.isGreeting && l.now().Sub(time.Unix(e.sentAt, 0)).Abs() > maxAge:
+	case !e.isGreeting && l.now().Sub(time.Unix(e.sentAt, 0)).Abs() > maxAge:
 		l.writeReply(w, replyTime)
 	case !isInRelease(e.Ticket):
 		l.writeReply(w, replyNoRelease)
@@ -144,7 +153,7 @@ func (l *Link) Accept(w http.ResponseWriter, r *http.Request, isInRelease func(T
 		l.writeReply(w, replyReady)
 	default:
 		r = r.WithContext(r.Context())
-		r.TLS, r.RemoteAddr, r.Close = state, e.RemoteAddr, e.closes
+		r.TLS, r.RemoteAddr, r.Close = state, e.remoteAddr, e.closes
 		delete(r.Header, header)
 		if e.connection != "" {
 			r.Header["Connection"] = []string{e.connection}

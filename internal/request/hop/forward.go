@@ -169,13 +169,13 @@ func (x *exchange) connect(to endpoint) (*conn, reply, error) {
 		c.close()
 		return nil, "", err
 	}
-	facts := peerFacts{isV1: replyOf(res) == replyOfOldPeer}
-	if !facts.isV1 && replyOf(res) != replyReady {
+	if replyOf(res) != replyReady {
 		c.close()
 		return nil, replyOf(res), nil
 	}
+	var clockOffset time.Duration
 	if at, err := http.ParseTime(res.Header.Get("Date")); err == nil {
-		facts.clockOffset = at.Sub(x.link.now())
+		clockOffset = at.Sub(x.link.now())
 	}
 	if res.Close {
 		c.close()
@@ -183,7 +183,7 @@ func (x *exchange) connect(to endpoint) (*conn, reply, error) {
 			return nil, "", err
 		}
 	}
-	c.peerFacts = facts
+	c.clockOffset = clockOffset
 	return c, "", nil
 }
 
@@ -191,12 +191,7 @@ func (x *exchange) connect(to endpoint) (*conn, reply, error) {
 func (x *exchange) roundTrip(c *conn) (*http.Response, error) {
 	e := newEnvelope(x.delivery.Ticket, x.r, x.link.now().Add(c.clockOffset))
 	e.isGreeting = x.w == nil
-	var sealed string
-	if c.isV1 {
-		sealed = c.signer.sealV1(e.envelopeV1)
-	} else {
-		sealed = c.signer.seal(e, x.r)
-	}
+	sealed := c.signer.seal(e, x.r)
 	if c.isHTTP2 {
 		return x.roundTripHTTP2(c, sealed)
 	}

@@ -27,12 +27,12 @@ func TestMain(m *testing.M) { leakcheck.Main(m) }
 func FuzzOnlyTheSecretOpensAHop(f *testing.F) {
 	r := httptest.NewRequest("GET", "/", nil)
 	e := newEnvelope(Ticket{Decisions: "#1~shop:b:1"}, r, time.Unix(1e9, 0))
-	valid, validV1 := newSigner("secret").seal(e, r), newSigner("secret").sealV1(e.envelopeV1)
-	for _, value := range []string{valid, validV1, "", ".", ";", "A" + valid, valid + "A", "A" + validV1, validV1 + "A", newSigner("other").seal(e, r)} {
+	valid := newSigner("secret").seal(e, r)
+	for _, value := range []string{valid, withoutRequest, "", ".", ";", "A" + valid, valid + "A", newSigner("other").seal(e, r)} {
 		f.Add(value)
 	}
 	f.Fuzz(func(t *testing.T, value string) {
-		if _, ok := newSigner("secret").unseal(value, r); ok != (value == valid || value == validV1) {
+		if _, ok := newSigner("secret").unseal(value, r); ok != (value == valid) {
 			t.Errorf("%q: got ok=%t", value, ok)
 		}
 	})
@@ -44,8 +44,8 @@ func newLink(t *testing.T) *Link {
 	return l
 }
 
-// sealedV1 is a hop in the format of release 0.3.0, with the secret "secret".
-const sealedV1 = "eyJkIjoiIiwiYSI6IjE5Mi4wLjIuMToxMjM0In0.KnQ7ThW_1OYjv9R0xdOuD8KaFrceF_w_XFepTLl7i4g"
+// withoutRequest is signed with the secret "secret", but its signature covers neither a request nor a time.
+const withoutRequest = "eyJkIjoiIiwiYSI6IjE5Mi4wLjIuMToxMjM0In0.KnQ7ThW_1OYjv9R0xdOuD8KaFrceF_w_XFepTLl7i4g"
 
 func always(Ticket) bool { return true }
 
@@ -60,14 +60,14 @@ func TestSignatureCoversMethodTargetAndTime(t *testing.T) {
 		age                 time.Duration
 		want                reply
 	}{
-		"as signed":    {bound, "GET", url, maxAge, ""},
-		"method":       {bound, "DELETE", url, 0, replySignature},
-		"host":         {bound, "GET", "http://admin/a?b", 0, replySignature},
-		"path":         {bound, "GET", "http://web/c?b", 0, replySignature},
-		"query":        {bound, "GET", "http://web/a?c", 0, replySignature},
-		"late":         {bound, "GET", url, maxAge + time.Second, replyTime},
-		"early":        {bound, "GET", url, -maxAge - time.Second, replyTime},
-		"older sender": {sealedV1, "GET", url, 0, ""},
+		"as signed":  {bound, "GET", url, maxAge, ""},
+		"method":     {bound, "DELETE", url, 0, replySignature},
+		"host":       {bound, "GET", "http://admin/a?b", 0, replySignature},
+		"path":       {bound, "GET", "http://web/c?b", 0, replySignature},
+		"query":      {bound, "GET", "http://web/a?c", 0, replySignature},
+		"late":       {bound, "GET", url, maxAge + time.Second, replyTime},
+		"early":      {bound, "GET", url, -maxAge - time.Second, replyTime},
+		"no request": {withoutRequest, "GET", url, 0, replySignature},
 	} {
 		w, r := httptest.NewRecorder(), httptest.NewRequest(c.method, c.url, nil)
 		r.Header.Set(header, c.sealed)
@@ -198,19 +198,4 @@ func TestLackOfFilesOrPortsIsNoFailureOfThePeer(t *testing.T) {
 			t.Errorf("%v: got %t, want %t", cause, got, want)
 		}
 	}
-}
-
-func TestOldPeerGetsTheOldFormat(t *testing.T) {
-	memnet.Test(t, func(t *testing.T) {
-		old := memnet.NewServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			if r.Header.Get(header) != sealedV1 {
-				w.Header().Set(header, "refused")
-				w.WriteHeader(http.StatusMisdirectedRequest)
-			}
-			echo(w, r)
-		}))
-		if got, result := forward(t, newLink(t), "order", Peer{old.Listener.Addr().String(), "secret"}); got != "order" {
-			t.Errorf("got %q and %+v, want order", got, result)
-		}
-	})
 }

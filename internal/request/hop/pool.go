@@ -33,17 +33,12 @@ type conn struct {
 	stream net.Conn // socket, or TLS on top of it
 	expiry *time.Timer
 	signer *signer
-	peerFacts
+	// clockOffset is the time by which the peer is ahead. Hops must work between hosts whose clocks differ.
+	clockOffset time.Duration
 
 	reader *bufio.Reader // HTTP/1
 	writer *bufio.Writer
 	http2  *http.ClientConn
-}
-
-// peerFacts is what the reply to a greeting says.
-type peerFacts struct {
-	clockOffset time.Duration // by which the peer is ahead; hops must work between hosts whose clocks differ
-	isV1        bool
 }
 
 // close may be called concurrently, and more than once.

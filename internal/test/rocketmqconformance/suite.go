@@ -19,10 +19,6 @@ type Target struct {
 	// (transactionCheckMax). Zero stands for 15, as in RocketMQ. The suite takes long unless this
 	// number is low and the interval between checks is short.
 	Checks int
-	// RetryWait has no effect, because all waits have the same timeout.
-	//
-	// Deprecated: leave it zero.
-	RetryWait time.Duration
 }
 
 // Run runs the whole suite with parallel tests. It creates topics and groups with the prefix
