@@ -87,8 +87,7 @@ func TestCheckLinkRejectsBrokenLinks(t *testing.T) {
 func TestChinesePagesMatchTheEnglish(t *testing.T) {
 	pages := readDocumentsByPath(t)
 	for name, d := range pages {
-		// The published anchors of a moved page may differ between the languages.
-		if d.englishPath() != name && (!d.isMoved() || !pages[d.englishPath()].isMoved()) {
+		if d.englishPath() != name {
 			t.Run(name, func(t *testing.T) { compareLanguages(t, pages[d.englishPath()], d) })
 		}
 	}

@@ -13,7 +13,7 @@ import (
 func TestManualPagesAreIndexedAndHaveIntroduction(t *testing.T) {
 	pages := readDocumentsByPath(t)
 	for name, d := range pages {
-		if !strings.HasPrefix(name, "docs/") || d.isMoved() {
+		if !strings.HasPrefix(name, "docs/") {
 			continue
 		}
 		index := pages[path.Dir(name)+"/README.md"]
