@@ -53,14 +53,14 @@ func (p *Progress) setState(s record.State) {
 	m := record.New(p.Plan)
 	p.State, p.Colors, p.Possible = s, m.Code(s), nil
 	for _, in := range record.OperatorInputs {
-		if _, err := m.Next(s, in); err == nil {
+		if _, err := m.Next(s, in, record.Conditions{}); err == nil {
 			p.Possible = append(p.Possible, in)
 		}
 	}
 }
 
 func (p *Progress) applyInput(in record.Input) {
-	if next, err := record.New(p.Plan).Next(p.State, in); err == nil {
+	if next, err := record.New(p.Plan).Next(p.State, in, record.Conditions{}); err == nil {
 		p.setState(next)
 	}
 }

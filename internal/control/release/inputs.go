@@ -299,7 +299,10 @@ func (r *Runner) Abandon(ctx context.Context, channel, why string) error {
 		rec.Since = clock.Now()
 		why = record.TruncateReason(why)
 		rec.Log = append(rec.Log, record.Change{Revision: rec.Revision, At: rec.Since, By: r.author, Input: record.Abandon, Why: why, Step: rec.Step().String(), Event: record.StepEvent(rec.Step()), Status: record.GivenUp})
-		rec.State = record.State{Status: record.GivenUp, At: len(rec.Machine().Steps(record.State{})), IsAbandoned: true, Why: why}
+		if rec.State, _, err = rec.Next(record.Abandon); err != nil {
+			return err
+		}
+		rec.State.Why = why
 		rec.Code = sdk.Both(record.ColorCode{Runs: record.UnknownCode, Wants: record.UnknownCode})
 		if err := r.client().Save(ctx, rec); err != nil {
 			return err

@@ -75,7 +75,7 @@ func describeEffect(v *render.Views, rec *record.Record, in record.Input) string
 	first := v.Color(rec.First())
 	switch in {
 	case record.Continue:
-		next, err := rec.Machine().Next(rec.State, in)
+		next, _, err := rec.Next(in)
 		if err != nil || next.Over() {
 			return v.Text("effect.promote.last")
 		}

@@ -118,34 +118,26 @@ func (m *Machine) Code(s State) sdk.PerColor[ColorCode] {
 	return m.codeAfter(code, s, s)
 }
 
-// Next returns the state and the code after an input. It chooses among the ways that the machine
-// allows, by the code that the colours run.
+// Next returns the state and the code after an input.
 func (r *Record) Next(in Input) (State, sdk.PerColor[ColorCode], error) {
-	s, err := r.machine.Next(r.State, in)
-	if in == Rollback && r.rollbackState != nil {
-		s = *r.rollbackState
-		err = nil
-	}
-	if r.redeploysSparedColor(in) {
-		s = r.machine.deployAgain(plan.Redeploying)
-		err = nil
-	}
+	s, err := r.machine.Next(r.State, in, r.conditions())
 	if err != nil {
 		return s, r.Code, err
 	}
-	if s.route().returnsFirst() && !r.State.route().returnsFirst() && !r.Code.Of(r.First().Other()).isOld() {
-		s = r.machine.redeployBoth(r.First(), s.Why)
-	}
-	if in == Abort && r.hasFailedLoadTest() { // the second colour cannot carry all traffic
-		s = r.machine.finishUnchanged()
-	}
-	if in == Retry && r.Step().Phase == plan.Balancing && r.HasRejectedSecondColor() {
-		s = r.machine.deployAgain(plan.Redeploying)
-	}
-	for s.Status == Running && r.SkipsStep(r.machine.Step(s)) {
-		s.At++
-	}
 	return s, r.machine.codeAfter(r.Code, r.State, s), nil
+}
+
+// conditions returns what the machine must know of the record.
+func (r *Record) conditions() Conditions {
+	second := r.First().Other()
+	return Conditions{
+		IsSecondChanged:   !r.Code.Of(second).isOld(),
+		IsSecondRejected:  r.Code.Of(second).IsRejected,
+		IsSecondSpared:    r.SparedColor() == second,
+		HasFailedLoadTest: r.hasFailedLoadTest(),
+		Rollback:          r.rollbackWay,
+		Skips:             r.SkipsStep,
+	}
 }
 
 // IsWaived reports whether the present step must not depend on a colour of a service: its code is on

@@ -4,6 +4,7 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -14,7 +15,7 @@ import (
 var updateDocs = flag.Bool("update", false, "write the diagram of the states into states.md")
 
 const (
-	stateDiagramFile   = "../../states.md"
+	stateDiagramFile   = "../states.md"
 	diagramStartMarker = "<!-- states: written by go test ./internal/control/release/record -run TestStateDiagram -update -->"
 	diagramEndMarker   = "<!-- end of states -->"
 )
@@ -48,8 +49,8 @@ func exploreStates(t *testing.T) exploredStates {
 	if err != nil {
 		t.Fatal(err)
 	}
-	m := New(p)
-	all := append([]Input{Done, Fail, Elapsed, GateBad, Ask, AbortTooLate, Witness, Dismiss}, OperatorInputs...)
+	m, conditions := New(p), allConditions(t)
+	all := append([]Input{Done, Fail, Elapsed, GateBad, Ask, AbortTooLate, Witness, Dismiss, Abandon}, OperatorInputs...)
 	x := exploredStates{edges: map[edge][]Input{}, legalInputs: map[plan.Phase][]Input{}}
 	seen := map[State]bool{}
 	for queue := []State{m.Begin()}; len(queue) > 0; queue = queue[1:] {
@@ -62,22 +63,53 @@ func exploreStates(t *testing.T) exploredStates {
 		if !s.Over() {
 			phase = m.Step(s).Phase
 		}
-		for _, in := range all {
-			next, err := m.Next(s, in)
-			if err != nil {
-				continue
+		for _, c := range conditions {
+			for _, in := range all {
+				if next, err := m.Next(s, in, c); err == nil {
+					x.add(s, phase, in, next)
+					queue = append(queue, next)
+				}
 			}
-			e := edge{s.Status, next.Status}
-			if !slices.Contains(x.edges[e], in) {
-				x.edges[e] = append(x.edges[e], in)
-			}
-			if slices.Contains(OperatorInputs, in) && s.Status != Aborting && s.Status != Aborted && !slices.Contains(x.legalInputs[phase], in) {
-				x.legalInputs[phase] = append(x.legalInputs[phase], in)
-			}
-			queue = append(queue, next)
 		}
 	}
 	return x
+}
+
+// allConditions returns each combination of the fields of [Conditions].
+func allConditions(t *testing.T) []Conditions {
+	t.Helper()
+	all := []Conditions{{}}
+	for field := range reflect.TypeFor[Conditions]().Fields() {
+		var values []any
+		switch reflect.Zero(field.Type).Interface().(type) {
+		case bool:
+			values = []any{true}
+		case RollbackWay:
+			values = []any{byAbort, restoreSecond, restoreFirst}
+		case func(plan.Step) bool:
+			values = []any{func(s plan.Step) bool { return s.Kind == plan.Share && s.Phase == plan.Ramping }}
+		default:
+			t.Fatalf("list the values of Conditions.%s here", field.Name)
+		}
+		for _, c := range slices.Clone(all) {
+			for _, v := range values {
+				reflect.ValueOf(&c).Elem().FieldByIndex(field.Index).Set(reflect.ValueOf(v))
+				all = append(all, c)
+			}
+		}
+	}
+	return all
+}
+
+// add records one transition. phase is that of from.
+func (x exploredStates) add(from State, phase plan.Phase, in Input, to State) {
+	e := edge{from.Status, to.Status}
+	if !slices.Contains(x.edges[e], in) {
+		x.edges[e] = append(x.edges[e], in)
+	}
+	if slices.Contains(OperatorInputs, in) && !from.isInAbort() && !slices.Contains(x.legalInputs[phase], in) {
+		x.legalInputs[phase] = append(x.legalInputs[phase], in)
+	}
 }
 
 // renderMermaid draws the transitions. Inputs from operators are in capitals.

@@ -59,16 +59,47 @@ func (m *Machine) Fences(s State) bool {
 	return s.Status == Aborting || kind == plan.Finish || turnsBack || takesOver || beginsWitness
 }
 
+// Conditions has the facts, in addition to the state, on which a transition depends. The zero value describes a
+// release that follows its plan.
+type Conditions struct {
+	// IsSecondChanged means that the second colour may run other code than the old one.
+	IsSecondChanged bool
+	// IsSecondRejected means that the code of the second colour is on its way out.
+	IsSecondRejected bool
+	// IsSecondSpared means that the processes of the second colour are blamed for a problem, and not their code.
+	IsSecondSpared bool
+	// HasFailedLoadTest means that the first drain was taken back, and has not begun again.
+	HasFailedLoadTest bool
+	// Rollback is the way back that the running processes allow.
+	Rollback RollbackWay
+	// Skips selects the steps that the release leaves out. It may be nil.
+	Skips func(plan.Step) bool
+}
+
+// redeploysSparedColor reports whether a retry answers a stop for the processes of the second colour with a deployment.
+func (c Conditions) redeploysSparedColor(s State) bool {
+	return c.IsSecondSpared && (s.Status == Failed || s.Status == Waiting && s.IsAsking)
+}
+
 // Next returns the state after an input. If the state does not accept the input, the error wraps
 // [ErrIllegal] and gives the reason.
-func (m *Machine) Next(s State, in Input) (State, error) {
+func (m *Machine) Next(s State, in Input, c Conditions) (State, error) {
+	s, err := m.transition(s, in, c)
+	for err == nil && s.Status == Running && c.Skips != nil && c.Skips(m.Step(s)) {
+		s.At++
+	}
+	return s, err
+}
+
+// transition returns the state after an input, also if the release skips the step of that state.
+func (m *Machine) transition(s State, in Input, c Conditions) (State, error) {
 	refuse := func(why message.Format, args ...any) (State, error) {
 		return s, textRefusedInput.NewError(in, ErrIllegal, why.NewError(args...))
 	}
 	switch {
 	case in == Rollback:
 		// One command must lead back from every state, also from a completed release. So no guard comes before it.
-		return m.rollback(s, refuse)
+		return m.rollback(s, c, refuse)
 	case in == Abort && s.Status == Completed:
 		return refuse(textCompleted)
 	case in == Ask, s.IsAsking && (in == Continue || in == Fail):
@@ -77,6 +108,8 @@ func (m *Machine) Next(s State, in Input) (State, error) {
 	case s.Over():
 		// At may be beyond the last step. All that follows may read the step.
 		return refuse(textHasStatus, phrase.Status(s.StatusText()))
+	case in == Abandon:
+		return State{Status: GivenUp, At: len(m.steps), IsAbandoned: true}, nil
 	case s.IsRollback() && slices.Contains([]Input{Abort, GateBad, GiveUp}, in):
 		// An abort sends all traffic to the second colour. A rollback may have drained that colour, or be deploying it.
 		return refuse(textRollingBack)
@@ -87,18 +120,18 @@ func (m *Machine) Next(s State, in Input) (State, error) {
 		// The runner has taken this half out by itself. The ordinary Fail would leave it out until an operator comes.
 		return m.deployAgain(plan.Redeploying), nil
 	}
-	return m.nextByInput(s, in, refuse)
+	return m.nextByInput(s, in, c, refuse)
 }
 
-// nextByInput returns the next state for an input that has passed the guards of [Machine.Next].
-func (m *Machine) nextByInput(s State, in Input, refuse refuseFunc) (State, error) {
+// nextByInput returns the next state for an input that has passed the guards of [Machine.transition].
+func (m *Machine) nextByInput(s State, in Input, c Conditions, refuse refuseFunc) (State, error) {
 	switch in {
 	case Witness:
 		return m.beginWitness(s, refuse)
 	case Dismiss:
 		return m.dismissWitness(s, refuse)
 	case Done:
-		return m.completeStep(s, refuse)
+		return m.completeStep(s, c, refuse)
 	case Fail:
 		if s.Status != Running && s.Status != Holding && s.Status != Aborting {
 			return refuse(textNoStep)
@@ -143,11 +176,15 @@ func (m *Machine) nextByInput(s State, in Input, refuse refuseFunc) (State, erro
 		s.Was = ""
 		return s, nil
 	case Retry:
-		return m.retry(s, refuse)
+		return m.retry(s, c, refuse)
 	case GateBad, Abort:
-		return m.abort(s, in, refuse)
+		isInFirstDrain := !s.isGoingBack() && m.Step(s).Phase == plan.Draining
+		if in == Abort && isInFirstDrain && c.HasFailedLoadTest { // the second colour cannot carry all traffic
+			return m.finishUnchanged(), nil
+		}
+		return m.abort(s, in, c, refuse)
 	case GiveUp:
-		return m.giveUp(s, refuse)
+		return m.giveUp(s, c, refuse)
 	case Override, Shift:
 		switch s.Status {
 		case Running, Holding, Waiting, Paused, Failed:
@@ -179,10 +216,10 @@ func nextInQuestion(s State, in Input, refuse refuseFunc) (State, error) {
 	return s, nil
 }
 
-func (m *Machine) completeStep(s State, refuse refuseFunc) (State, error) {
+func (m *Machine) completeStep(s State, c Conditions, refuse refuseFunc) (State, error) {
 	switch step := m.Step(s); {
 	case s.Status == Aborting && s.SkipsDelays():
-		return State{Status: Running, Deployed: s.Deployed, Why: s.Why}.on(returningAtOnce), nil
+		return m.turnBack(s, State{Status: Running, Deployed: s.Deployed, Why: s.Why}.on(returningAtOnce), c), nil
 	case s.Status == Aborting:
 		s.Status = Aborted
 	case s.Status != Running:
@@ -220,13 +257,16 @@ func (m *Machine) advanceToNextStep(s State) State {
 	return s
 }
 
-func (m *Machine) retry(s State, refuse refuseFunc) (State, error) {
-	switch s.Status {
-	case Failed:
+func (m *Machine) retry(s State, c Conditions, refuse refuseFunc) (State, error) {
+	hasFailedOnSecond := s.Status == Failed && c.IsSecondRejected && !s.IsRollback() && m.Step(s).Phase == plan.Balancing
+	switch {
+	case c.redeploysSparedColor(s), hasFailedOnSecond: // the second colour needs new processes
+		return m.deployAgain(plan.Redeploying), nil
+	case s.Status == Failed:
 		s.Status = Running
 		s.Why = ""
 		return s, nil
-	case Aborted:
+	case s.Status == Aborted:
 		return m.deployAgain(plan.Deploying), nil
 	}
 	return refuse(textHasStatus, phrase.Status(string(s.Status)))
@@ -239,7 +279,7 @@ func (m *Machine) deployAgain(phase plan.Phase) State {
 
 // abort accepts an abort until the second colour has the new code, and on the way back. While that
 // colour is being deployed, [Record.CheckAbort] must agree.
-func (m *Machine) abort(s State, in Input, refuse refuseFunc) (State, error) {
+func (m *Machine) abort(s State, in Input, c Conditions, refuse refuseFunc) (State, error) {
 	isHalted := s.Status == Paused || s.Status == Failed
 	switch {
 	case s.isInAbort():
@@ -250,7 +290,7 @@ func (m *Machine) abort(s State, in Input, refuse refuseFunc) (State, error) {
 	}
 	switch step := m.Step(s); {
 	case step.Kind == plan.Activate && !s.Deployed: // the channel has not changed yet
-		return m.finishUnchanged(), nil
+		return m.turnBack(s, m.finishUnchanged(), c), nil
 	case in == GateBad && (step.Phase == plan.Draining || step.Phase == plan.Returning):
 		// Both colours run the old code. Sending all traffic to one of them does not help.
 		s.Status = Failed
@@ -275,18 +315,27 @@ func (m *Machine) finishUnchanged() State {
 	return back
 }
 
+// turnBack returns back, a state in which only the first colour gets the old code. If the release enters that way
+// while the second colour may lack the old code too, turnBack returns the first state of a rollback of both colours.
+func (m *Machine) turnBack(from, back State, c Conditions) State {
+	if c.IsSecondChanged && !from.ReturnsFirstColor() {
+		return m.redeployBoth(m.plan.First, back.Why)
+	}
+	return back
+}
+
 // giveUp begins the way back after an abort, or after a failed step of draining.
-func (m *Machine) giveUp(s State, refuse refuseFunc) (State, error) {
-	back := State{Status: Running, Deployed: s.Deployed}.on(returning)
+func (m *Machine) giveUp(s State, c Conditions, refuse refuseFunc) (State, error) {
+	back := m.turnBack(s, State{Status: Running, Deployed: s.Deployed}.on(returning), c)
 	switch {
 	case s.Status == Aborted:
 		return back, nil
 	case s.Status != Failed || m.Step(s).Phase != plan.Draining:
 		return refuse(textNotAborted)
 	case s.Deployed: // the colour has the code of a replaced release, and may not be out yet
-		return m.rollback(s, refuse)
+		return m.rollback(s, c, refuse)
 	case m.Step(s).Kind == plan.Activate: // the channel may still be idle
-		return m.abort(s, Abort, refuse)
+		return m.abort(s, Abort, c, refuse)
 	}
 	return back, nil
 }

@@ -176,7 +176,7 @@ func (m *Machine) applyModelInput(s State, in Input, r injectedFaults) (State, b
 	if r.allowsLateAbort && in == Abort && !s.Over() && s.Status != Aborting && s.Status != Aborted {
 		return State{Status: Aborting, At: s.At, Deployed: s.Deployed}, true
 	}
-	next, err := m.Next(s, in)
+	next, err := m.Next(s, in, Conditions{})
 	return next, err == nil
 }
 
@@ -220,12 +220,12 @@ func (w modelState) statesAfterRunnerWrite(m *Machine, i int, r injectedFaults) 
 	if step := m.Step(me.state); me.state.Status == Running && step.Kind == plan.DeployTo && w.channel.toDocument().Stage.Of(step.Color) != sdk.Out {
 		return nil, fmt.Errorf("%w: deployed to %s, which is %+v", errInvariantViolated, step.Color, w.channel)
 	}
-	s, err := m.Next(me.state, Done)
+	s, err := m.Next(me.state, Done, Conditions{})
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", errInvariantViolated, err)
 	}
 	failed := w
-	if f, err := m.Next(me.state, Fail); err == nil {
+	if f, err := m.Next(me.state, Fail, Conditions{}); err == nil {
 		failed = w.withReleaseState(f)
 	}
 	return []modelState{w.withReleaseState(s), failed}, nil

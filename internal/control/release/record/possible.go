@@ -32,7 +32,7 @@ func Possible(rec *Record, st *store.Status) []Input {
 
 // CheckInput returns an error if the release does not accept an input. st may be nil.
 func (r *Record) CheckInput(in Input, st *store.Status) error {
-	if _, err := r.machine.Next(r.State, in); err != nil && !r.redeploysSparedColor(in) {
+	if _, _, err := r.Next(in); err != nil {
 		return fmt.Errorf("release of %s: %w", r.Channel, err)
 	}
 	switch {

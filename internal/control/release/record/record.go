@@ -77,10 +77,10 @@ type Record struct {
 	plan       *plan.Plan
 	machine    *Machine
 
-	rollbackState      *State   // the result of the next [Rollback]; nil: as the machine says
-	whyNoAbort         string   // why that rollback must deploy first, if the state alone does not show it
-	awaitedServices    []string // whose old code that rollback expects to reconnect
-	isDeployerUncalled bool     // see [Record.SetEndedDeployment]
+	rollbackWay        RollbackWay // of the next [Rollback]
+	whyNoAbort         string      // why that rollback must deploy first, if the state alone does not show it
+	awaitedServices    []string    // whose old code that rollback expects to reconnect
+	isDeployerUncalled bool        // see [Record.SetEndedDeployment]
 }
 
 // Change is one input to a release and its result.
@@ -246,7 +246,7 @@ func (r *Record) After(c Change, ch *sdk.Channel, now time.Time) (*Record, error
 	}
 	changed.State = next
 	changed.Code = code
-	changed.rollbackState = nil
+	changed.rollbackWay = byState
 	changed.dropOutdatedCause()
 	changed.Revision = max(r.Revision, ch.Release.Fence) + 1
 	if !slices.Contains([]Input{Elapsed, Fail, Override, Shift}, in) {

@@ -11,14 +11,35 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
+// RollbackWay says how a rollback begins. [Record.ChooseRollback] finds it from the processes.
+type RollbackWay int
+
+// The ways of a rollback.
+const (
+	byState       RollbackWay = iota // the processes change nothing, or were not read
+	byAbort                          // the second colour still has the old code, although its turn has begun
+	restoreSecond                    // both colours get the old code, and the second colour begins
+	restoreFirst                     // both colours get the old code, and the first colour begins
+)
+
 // rollback accepts a rollback in every state in which it has something to do. It continues a rollback
-// that has stopped. [Record.ChooseRollback] may find a better way, because it knows the processes.
-func (m *Machine) rollback(s State, refuse refuseFunc) (State, error) {
+// that has stopped.
+func (m *Machine) rollback(s State, c Conditions, refuse refuseFunc) (State, error) {
+	way := c.Rollback
+	if s.route().restoresSecond() || !s.Deployed { // these states have only one way back
+		way = byState
+	}
 	switch {
 	case s.IsAbandoned:
 		return refuse(textAbandoned, m.plan.Release)
 	case s.Status == GivenUp:
 		return refuse(textAlreadyOld, m.plan.Release)
+	case way == restoreSecond:
+		return m.redeployBoth(m.plan.First.Other(), ""), nil
+	case way == restoreFirst:
+		return m.redeployBoth(m.plan.First, ""), nil
+	case way == byAbort && !s.Over() && !s.isInAbort() && m.Step(s).Phase == plan.Redeploying:
+		return State{Status: Aborting, At: s.At, Deployed: true}.on(turningBack), nil
 	case s.IsRollback() && s.Status != Failed && s.Status != Paused:
 		return refuse(textAlreadyRollingBack)
 	case s.route() == witnessing:
@@ -30,18 +51,19 @@ func (m *Machine) rollback(s State, refuse refuseFunc) (State, error) {
 	case s.Status == Aborting:
 		return s.on(s.route().hurried()), nil
 	case s.Status == Aborted:
-		return State{Status: Running, Deployed: s.Deployed}.on(returningAtOnce), nil
+		return m.turnBack(s, State{Status: Running, Deployed: s.Deployed}.on(returningAtOnce), c), nil
 	case s.route().returnsFirst():
 		s.Status = Running
 		s.Was = ""
 		return s.on(s.route().hurried()), nil
 	case s.Status == Completed, m.Step(s).Phase == plan.Redeploying, m.Step(s).Phase == plan.Balancing:
 		return m.redeployBoth(m.plan.First.Other(), ""), nil
-	case !s.Deployed && m.Step(s).Kind != plan.Activate: // both colours have the old code
-		return State{Status: Running}.on(returningAtOnce), nil
+	case !s.Deployed && m.Step(s).Kind == plan.Activate: // the channel has not changed yet
+		return m.turnBack(s, m.finishUnchanged().on(returningAtOnce), c), nil
+	case !s.Deployed: // both colours have the old code
+		return m.turnBack(s, State{Status: Running}.on(returningAtOnce), c), nil
 	}
-	s, err := m.abort(s, Abort, refuse)
-	return s.on(s.route().hurried()), err
+	return State{Status: Aborting, At: s.At, Deployed: true}.on(turningBack), nil
 }
 
 // redeployBoth returns the first state of a rollback that restores one colour, and then the other.
@@ -79,9 +101,12 @@ func (r *Record) ChooseRollback(st *store.Status) {
 	r.whyNoAbort = r.whyRollbackMustDeploy(st, lost)
 	switch {
 	case phase == plan.Redeploying && !isAborted && r.whyNoAbort == "":
-		r.rollbackState = new(State{Status: Aborting, At: r.State.At, Deployed: true}.on(turningBack))
+		r.rollbackWay = byAbort
 	case len(lost) > 0, phase == plan.Balancing, phase == plan.Redeploying && !isAborted:
-		r.rollbackState = new(r.machine.redeployBoth(r.leastUsefulColor(st), ""))
+		r.rollbackWay = restoreSecond
+		if r.leastUsefulColor(st) == r.First() {
+			r.rollbackWay = restoreFirst
+		}
 		for _, color := range sdk.Colors {
 			code := r.Code.Of(color)
 			for _, service := range slices.Concat(lostServices(st, color), r.DownServices(st, color, nil)) {
@@ -95,9 +120,9 @@ func (r *Record) ChooseRollback(st *store.Status) {
 }
 
 // RollbackChoice returns why the last [Record.ChooseRollback] must deploy first, and the services whose old code
-// it expects to reconnect. isRerouted means that it has found another way than the machine would take.
+// it expects to reconnect. isRerouted means that it has found a way that the state alone does not show.
 func (r *Record) RollbackChoice() (whyNoAbort string, awaited []string, isRerouted bool) {
-	return r.whyNoAbort, r.awaitedServices, r.rollbackState != nil
+	return r.whyNoAbort, r.awaitedServices, r.rollbackWay != byState
 }
 
 // ServicesWithoutOldCode returns the services that the second colour lacks to take all traffic. It is empty

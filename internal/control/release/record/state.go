@@ -88,13 +88,13 @@ const (
 	AbortTooLate Input = "too-late" // the deployment has replaced the old code before the abort could end it
 	Witness      Input = "witness"  // harm lasts while no old code runs, so the second colour gets it again
 	Dismiss      Input = "dismiss"  // the witness has done worse, so the second colour gets the new code again
+	Abandon      Input = "abandon"  // a controller has replaced the code of both colours without the release
 )
 
 // Inputs that the machine does not take.
 const (
 	Begin   Input = "begin"   // the first change in a log
 	Replace Input = "replace" // the last change of a release that another one has replaced
-	Abandon Input = "abandon" // the last change of an abandoned release
 	Reload  Input = "reload"  // the runner reads the release again, and stores nothing
 )
 

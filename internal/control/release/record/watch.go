@@ -161,7 +161,7 @@ func (r *Record) updateWatch(before *Record, in Input, now time.Time) {
 	if in == Shift && hadLessTraffic && r.State.Status == Holding {
 		r.Since = now // the hold of the step begins again
 	}
-	if in == Dismiss || before.redeploysSparedColor(in) {
+	if in == Dismiss || in == Retry && before.conditions().redeploysSparedColor(before.State) {
 		r.watch.RedeploySecondColor()
 		r.Reject(r.First().Other())
 	}
@@ -174,12 +174,6 @@ func (r *Record) testsLoad() bool {
 
 // SparedColor returns the colour whose processes have lost their traffic, or [sdk.Neutral].
 func (r *Record) SparedColor() sdk.Color { return r.watch.Spared() }
-
-// redeploysSparedColor reports whether an input answers a stop for the processes of the second colour with a deployment.
-func (r *Record) redeploysSparedColor(in Input) bool {
-	isStopped := r.State.Status == Failed || r.State.Status == Waiting && r.State.IsAsking
-	return in == Retry && isStopped && r.SparedColor() == r.First().Other()
-}
 
 // hasFailedLoadTest reports whether the first drain was taken back, and has not begun again.
 func (r *Record) hasFailedLoadTest() bool {

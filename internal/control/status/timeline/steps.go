@@ -37,7 +37,7 @@ func (a *account) steps() (all []Step) {
 	}
 	switch {
 	case state.Status == record.Aborting && state.SkipsDelays():
-		back, _ := a.rec.Machine().Next(state, record.Done) // every abort accepts it
+		back, _, _ := a.rec.Next(record.Done) // every abort accepts it
 		return append(all, a.comingSteps(back)...)
 	case state.Status == record.Aborting, state.Status == record.Aborted, state.Over():
 		return all
