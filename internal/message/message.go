@@ -66,42 +66,11 @@ func (m Message) Translate(formats map[string]string) (text string, ok bool) {
 	return fmt.Sprintf(format, args...), true
 }
 
-// messageJSON is the JSON form of a message with a code. It includes the English text, for readers that
-// do not know the code.
-type messageJSON struct {
-	Code string    `json:"code"`
-	Args []Message `json:"args,omitempty"`
-	Text string    `json:"text"`
-}
-
-// MarshalJSON returns a string for a message without a code, and otherwise an object.
-func (m Message) MarshalJSON() ([]byte, error) {
-	if m.code == "" {
-		return json.Marshal(m.text)
-	}
-	return json.Marshal(messageJSON{m.code, m.Args(), m.text})
-}
-
-// UnmarshalJSON reads the output of [Message.MarshalJSON]. It accepts codes that are not declared.
-func (m *Message) UnmarshalJSON(data []byte) error {
-	var text string
-	if json.Unmarshal(data, &text) == nil {
-		*m = Text(text)
-		return nil
-	}
-	var e messageJSON
-	if err := json.Unmarshal(data, &e); err != nil {
-		return err
-	}
-	*m = Message{e.Code, e.Text, encodeArgs(e.Args)}
-	return nil
-}
-
 func encodeArgs(args []Message) string {
 	if len(args) == 0 {
 		return ""
 	}
-	data, _ := json.Marshal(args) // a Message consists of strings, which always encode
+	data, _ := json.Marshal(codedAll(args)) // a Message consists of strings, which always encode
 	return string(data)
 }
 
@@ -147,20 +116,4 @@ func joinMessages(pair Format, messages []Message) (joined Message) {
 		}
 	}
 	return joined
-}
-
-// MarshalYAML returns the JSON form as one string, which is quicker to read again than nested YAML.
-func (m Message) MarshalYAML() (any, error) {
-	data, err := m.MarshalJSON()
-	return string(data), err
-}
-
-// UnmarshalYAML reads the output of [Message.MarshalYAML]. A damaged message becomes the zero Message, because a
-// text must not make its document unreadable.
-func (m *Message) UnmarshalYAML(decode func(any) error) error {
-	var data string
-	if decode(&data) != nil || m.UnmarshalJSON([]byte(data)) != nil {
-		*m = Message{}
-	}
-	return nil
 }

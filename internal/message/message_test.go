@@ -5,6 +5,8 @@ import (
 	"slices"
 	"testing"
 
+	"go.yaml.in/yaml/v3"
+
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -40,10 +42,10 @@ func TestTranslateUsesCodesAndKeepsOtherTextInEnglish(t *testing.T) {
 	}
 }
 
-func TestMessageIsEqualAfterJSONRoundTrip(t *testing.T) {
+func TestCodedIsEqualAfterJSONRoundTrip(t *testing.T) {
 	undeclared := Format{"test.newer", "from a newer release: %d"}
 	for _, want := range []Message{{}, Text("<a>"), Color(sdk.Blue), undeclared.New(1), Join(loadFormat.New(Color(sdk.Green), 1.0, "<"), Text("x"))} {
-		data, err := json.Marshal(want)
+		data, err := json.Marshal(want.Coded())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -60,5 +62,25 @@ func TestDeclaredListsFormatsWithTheirArguments(t *testing.T) {
 	}
 	if got := loadFormat.NumArgs(); got != 3 {
 		t.Errorf("got %d arguments, want 3", got)
+	}
+}
+
+func TestOnlyCodedEncodesTheCode(t *testing.T) {
+	type document struct {
+		Plain Message `json:"plain" yaml:"plain"`
+		Coded Coded   `json:"coded" yaml:"coded"`
+	}
+	blue := Color(sdk.Blue)
+	written := document{blue, blue.Coded()}
+	if got, err := json.Marshal(written); err != nil || string(got) != `{"plain":"blue","coded":{"code":"blue","text":"blue"}}` {
+		t.Errorf("JSON: got %s, %v", got, err)
+	}
+	text, err := yaml.Marshal(written)
+	if err != nil || string(text) != "plain: blue\ncoded: '{\"code\":\"blue\",\"text\":\"blue\"}'\n" {
+		t.Errorf("YAML: got %s, %v", text, err)
+	}
+	var read document
+	if err := yaml.Unmarshal(text, &read); err != nil || read != (document{Text("blue"), blue.Coded()}) {
+		t.Errorf("got %#v, %v, want the code only in Coded", read, err)
 	}
 }

@@ -59,12 +59,12 @@ func findRemovedMethods(_ *Snapshot, c *Channel) (all []Finding) {
 func findUncontrolledWork(s *Snapshot) (all []Finding) {
 	for _, gap := range s.Coverage.Gaps {
 		if !gap.IsLostContext() {
-			all = append(all, Finding{Subject: gap.Service, Text: gap.Text, Remedy: gap.Remedy})
+			all = append(all, Finding{Subject: gap.Service, Text: gap.Text.Message, Remedy: gap.Remedy.Message})
 		}
 	}
 	for _, service := range s.Coverage.Services {
 		if s.CoversAllServices && slices.ContainsFunc(all, func(f Finding) bool { return f.Subject == service.Name }) {
-			all = append(all, Finding{Subject: service.Name, Text: textf("work with the SDK: %s", service.Controlled)})
+			all = append(all, Finding{Subject: service.Name, Text: textf("work with the SDK: %s", service.Controlled.Message)})
 		}
 	}
 	slices.SortStableFunc(all, func(a, b Finding) int { return strings.Compare(a.Subject, b.Subject) })

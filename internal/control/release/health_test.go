@@ -113,7 +113,7 @@ func TestBadCodeIsAborted(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				if why := timeline.Of(stored, timeline.Input{}).ReasonText; why.Code() != "gate.failed" || stored.Summary().WhyText != why {
+				if why := timeline.Of(stored, timeline.Input{}).ReasonText; why.Code() != "gate.failed" || stored.Summary().WhyText.Message != why {
 					t.Errorf("got the stored reason %#v, want one that the panel and its history translate", why)
 				}
 				if bad := seen[len(seen)-2]; bad.Input != record.GateBad || bad.Step != tt.step {

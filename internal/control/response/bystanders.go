@@ -96,7 +96,7 @@ func (d *decider) tellOfBystanders() Action {
 		}
 		told.Bystanders = append(slices.Clip(told.Bystanders), f.Service)
 		if f.Kind == finding.BystanderHarm && len(told.Incidents) < maxIncidents/2 { // the rest is for harm by the release
-			told.Incidents = append(slices.Clip(told.Incidents), Incident{d.Now, message.Join(DescribeHarm(f.Text), textBystander.New(f.Service))})
+			told.Incidents = append(slices.Clip(told.Incidents), Incident{d.Now, message.Join(DescribeHarm(f.Text), textBystander.New(f.Service)).Coded()})
 		}
 		return Action{Tell, Event{Cause: Bystander, Reason: message.Join(textBystanderTrouble.New(f.Text), textBystander.New(f.Service))}}
 	}

@@ -27,7 +27,7 @@ var (
 func (d *decider) recordLateHarm() {
 	c := &d.state.Completion
 	if d.ExcusesHarm(d.state) {
-		c.Harm = message.Message{}
+		c.Harm = message.Coded{}
 		c.IsAccepted = d.Phase == LastWatch
 	}
 	switch {
@@ -36,7 +36,7 @@ func (d *decider) recordLateHarm() {
 	case d.Phase == FirstDeployment: // the code may be other code than before an abort
 		*c = Completion{}
 	case d.Phase >= SecondDeployment && d.hasLastingHarm():
-		c.Harm = d.harm().Text
+		c.Harm = d.harm().Text.Coded()
 	}
 	if d.RestartsLastWatch(d.state) {
 		c.Extensions = 0
@@ -46,7 +46,7 @@ func (d *decider) recordLateHarm() {
 // endLastWatch lets the release complete if the work of the whole watch allows that.
 func (d *decider) endLastWatch() Action {
 	c := &d.state.Completion
-	figures := cmp.Or(d.Findings.First(finding.Excess).Text, c.Harm)
+	figures := cmp.Or(d.Findings.First(finding.Excess).Text, c.Harm.Message)
 	if figures.IsZero() || c.IsAccepted {
 		return Action{Kind: Proceed}
 	}
@@ -54,7 +54,7 @@ func (d *decider) endLastWatch() Action {
 		d.state.Cover = d.Now.Add(extensionTime)
 		return Action{Store, c.extend(figures)}
 	}
-	c.Harm = figures // the watch after a witness is extended too
+	c.Harm = figures.Coded() // the watch after a witness is extended too
 	harm := DescribeHarm(textRecurring.New(figures))
 	isSecondDispensable := d.isSecondNoBetter() && !d.isRush()
 	if isSecondDispensable && d.mayBeginWitness() {
@@ -65,7 +65,7 @@ func (d *decider) endLastWatch() Action {
 
 func (c *Completion) extend(figures message.Message) Event {
 	c.Extensions++
-	c.Harm = message.Message{}
+	c.Harm = message.Coded{}
 	e := Event{Kind: Extended, Reason: textExtension.New(extensionTime)}
 	if c.Extensions > 1 { // the fault has outlasted an extension, and may be too faint for any other message
 		e.Cause = Unknown

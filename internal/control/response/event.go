@@ -20,7 +20,27 @@ type Event struct {
 	Color sdk.Color `yaml:"color,omitempty" json:"color,omitzero"`
 	Share Share     `yaml:"share,omitempty" json:"share,omitzero"`
 	// Reason is zero if the kind says everything, or if only the sentence is known.
-	Reason message.Message `yaml:"reason,omitempty" json:"-"`
+	Reason message.Message `yaml:"-" json:"-"`
+}
+
+// storedEvent is an event with the codes of its reason.
+type storedEvent struct {
+	Fields eventFields   `yaml:",inline"`
+	Reason message.Coded `yaml:"reason,omitempty"`
+}
+
+type eventFields Event
+
+// MarshalYAML implements yaml.Marshaler.
+func (e Event) MarshalYAML() (any, error) { return storedEvent{eventFields(e), e.Reason.Coded()}, nil }
+
+// UnmarshalYAML reads the output of [Event.MarshalYAML].
+func (e *Event) UnmarshalYAML(decode func(any) error) error {
+	var s storedEvent
+	err := decode(&s)
+	*e = Event(s.Fields)
+	e.Reason = s.Reason.Message
+	return err
 }
 
 // EventKind is the kind of an [Event]. A change that the response has not caused has the [plan.Kind] of its step.

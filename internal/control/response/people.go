@@ -18,7 +18,7 @@ func (d *decider) notify(explanation ...message.Message) Action {
 	told.Episode = episode
 	told.Phase = d.Phase
 	if len(told.Incidents) < maxIncidents {
-		told.Incidents = append(slices.Clip(told.Incidents), Incident{d.Now, d.describeHarm()})
+		told.Incidents = append(slices.Clip(told.Incidents), Incident{d.Now, d.describeHarm().Coded()})
 	}
 	return Action{Tell, Event{Reason: message.Join(d.describeHarm(), message.Join(explanation...))}}
 }

@@ -80,9 +80,9 @@ type Attempts struct {
 // Completion has what speaks against the end of the release.
 type Completion struct {
 	// Harm is the last lasting harm since the second deployment, or in the present extension of the last watch.
-	Harm       message.Message `yaml:"harm,omitempty"`
-	Extensions int             `yaml:"extensions,omitempty"` // at most maxExtensions
-	IsAccepted bool            `yaml:"accepted,omitempty"`   // by an operator, in the last watch
+	Harm       message.Coded `yaml:"harm,omitempty"`
+	Extensions int           `yaml:"extensions,omitempty"` // at most maxExtensions
+	IsAccepted bool          `yaml:"accepted,omitempty"`   // by an operator, in the last watch
 }
 
 // Told says what people know already.
@@ -97,8 +97,8 @@ type Told struct {
 
 // Incident is harm that people were told of.
 type Incident struct {
-	At   time.Time       `yaml:"at"`
-	Harm message.Message `yaml:"harm"`
+	At   time.Time     `yaml:"at"`
+	Harm message.Coded `yaml:"harm"`
 }
 
 // maxIncidents limits the size of the stored release. The first ones stay.

@@ -44,7 +44,7 @@ func newGateViews(c *state.Channel) (all []gateView) {
 		}
 		for _, pending := range storedBlockers(c).Gates { // the answer of the runner decides
 			if pending.Name == name {
-				g.Verdict, g.Text, g.isBlocking = strings.ReplaceAll(pending.Verdict.String(), " ", "-"), pending.Text, g.Override == nil
+				g.Verdict, g.Text, g.isBlocking = strings.ReplaceAll(pending.Verdict.String(), " ", "-"), pending.Text.Message, g.Override == nil
 			}
 		}
 		all = append(all, g)

@@ -117,7 +117,7 @@ func (v *Views) newSummary(k PageKey, c *state.Channel, op *state.Operation) sum
 		v.addButtons(&n, c.Release, t)
 		n.Cause, n.IsSuspicion = cmp.Or(c.Release.Facts.Cause, t.Suspicion), t.Suspicion != nil
 		for _, gap := range c.Release.Facts.Gaps {
-			n.Gaps = append(n.Gaps, gap.Text)
+			n.Gaps = append(n.Gaps, gap.Text.Message)
 		}
 	}
 	return n

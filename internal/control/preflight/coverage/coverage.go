@@ -35,16 +35,16 @@ type Coverage struct {
 	Services []Service `json:"services"`
 	Gaps     []Gap     `json:"gaps,omitempty"`
 	// Origins says in which services requests begin, also outside the channel, and by which server, consumer or job.
-	Origins message.Message `json:"origins,omitzero"`
+	Origins message.Coded `json:"origins,omitzero"`
 }
 
 // Service is one service of the channel.
 type Service struct {
 	Name string `json:"name"`
 	// Controlled lists the work that follows the colours and is judged, and the declared exceptions.
-	Controlled message.Message `json:"controlled"`
+	Controlled message.Coded `json:"controlled"`
 	// Unknown says what was not searched, and which libraries may run with or without the SDK.
-	Unknown message.Message `json:"unknown,omitzero"`
+	Unknown message.Coded `json:"unknown,omitzero"`
 	// IsExamined means that a process has reported all the evidence for gaps.
 	IsExamined bool `json:"examined"`
 	// HasWeightedCallers means that supported callers without the SDK reach the service.
@@ -56,8 +56,8 @@ type Gap struct {
 	Service string           `json:"service"`
 	Kind    census.Exception `json:"kind"`
 	Names   []string         `json:"names,omitempty"` // of interfaces, topics, groups and so on
-	Text    message.Message  `json:"text"`            // with the consequence
-	Remedy  message.Message  `json:"remedy"`
+	Text    message.Coded    `json:"text"`            // with the consequence
+	Remedy  message.Coded    `json:"remedy"`
 }
 
 // RestsOnAbsence reports whether a missing report of another process can cause the gap.
@@ -91,16 +91,16 @@ func Find(in Input) (c Coverage) {
 		a.findWorkInside()
 		unsearched := a.describeUnsearched()
 		c.Services = append(c.Services, Service{
-			Name: service, Controlled: a.describeControlledWork(), Unknown: message.Join(append(a.doubts, unsearched...)...),
+			Name: service, Controlled: a.describeControlledWork().Coded(), Unknown: message.Join(append(a.doubts, unsearched...)...).Coded(),
 			IsExamined: len(unsearched) == 0, HasWeightedCallers: a.hasWeightedCallers,
 		})
 		c.Gaps = append(c.Gaps, a.gaps...)
 	}
-	c.Gaps, c.Origins = findPlainEntries(all, c.Gaps), describeOrigins(all)
+	c.Gaps, c.Origins = findPlainEntries(all, c.Gaps), describeOrigins(all).Coded()
 	lost := fleet.LostContexts(in.Reports)
 	for _, service := range slices.Sorted(maps.Keys(lost)) {
 		text := fleet.MsgLostContext.New(service, strings.Join(lost[service], ", "))
-		c.Gaps = append(c.Gaps, Gap{service, census.LostContext, lost[service], text, fleet.MsgPassContext.New()})
+		c.Gaps = append(c.Gaps, Gap{service, census.LostContext, lost[service], text.Coded(), fleet.MsgPassContext.New().Coded()})
 	}
 	return c
 }
@@ -112,7 +112,7 @@ func (c Coverage) Lines() []message.Message {
 	}
 	lines := []message.Message{textHeading.New()}
 	for _, s := range c.Services {
-		lines = append(lines, textService.New(s.Name, message.Join(s.Controlled, s.Unknown)))
+		lines = append(lines, textService.New(s.Name, message.Join(s.Controlled.Message, s.Unknown.Message)))
 	}
 	return lines
 }
@@ -139,7 +139,7 @@ func (a *analysis) addGap(kind census.Exception, names []string, text message.Me
 		item += ":" + names[0]
 	}
 	if !a.isIntended(kind, "") {
-		a.gaps = append(a.gaps, Gap{a.service, kind, names, text, message.Join(remedy.New(), remedyDeclare.New(item, census.Env, a.service))})
+		a.gaps = append(a.gaps, Gap{a.service, kind, names, text.Coded(), message.Join(remedy.New(), remedyDeclare.New(item, census.Env, a.service)).Coded()})
 	}
 }
 

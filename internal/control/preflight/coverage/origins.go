@@ -140,5 +140,5 @@ func plainEntryOf(own []*process, kind census.Kind) (gap Gap, isFound bool) {
 		server = textOnPort.New(server, list(ports))
 	}
 	declare := remedyDeclare.New(string(census.PlainServer)+":"+string(kind), census.Env, service)
-	return Gap{service, census.PlainServer, []string{string(kind)}, gapEntry.New(service, server), message.Join(remedy, declare)}, true
+	return Gap{service, census.PlainServer, []string{string(kind)}, gapEntry.New(service, server).Coded(), message.Join(remedy, declare).Coded()}, true
 }

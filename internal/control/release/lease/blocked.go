@@ -150,7 +150,7 @@ func (l *Lease) RecordGate(name string, a verdict.Answer, isPending bool) {
 		}
 		w.gates = slices.DeleteFunc(w.gates, func(g timeline.PendingGate) bool { return g.Name == name })
 		if isPending {
-			w.gates = append(w.gates, timeline.PendingGate{Name: name, Verdict: a.Verdict, Text: cleaned(a.Message())})
+			w.gates = append(w.gates, timeline.PendingGate{Name: name, Verdict: a.Verdict, Text: cleaned(a.Message()).Coded()})
 			slices.SortFunc(w.gates, func(x, y timeline.PendingGate) int { return cmp.Compare(x.Name, y.Name) })
 		}
 	})
@@ -180,7 +180,7 @@ type storedBlocked struct {
 
 type storedBlocker struct {
 	fleet.Blocker
-	Text message.Message `json:"text"` // replaces the detail
+	Text message.Coded `json:"text"` // replaces the detail
 }
 
 func (d *List) parseBlocked() (s storedBlocked) {
@@ -200,7 +200,7 @@ func (d *List) setBlocked(h Heartbeat, b timeline.Blocked) {
 	}
 	s := storedBlocked{Runner: h.ID, Revision: h.Revision, Since: b.Since, Omitted: b.Omitted, Gates: b.Gates, Platform: b.Platform, LacksCommand: b.LacksCommand}
 	for _, p := range b.Processes {
-		s.Processes = append(s.Processes, storedBlocker{fleet.WithDetail(p, message.Message{}), p.Message()})
+		s.Processes = append(s.Processes, storedBlocker{fleet.WithDetail(p, message.Message{}), p.Message().Coded()})
 	}
 	encoded, _ := json.Marshal(s) // these fields always encode
 	d.Blocked = string(encoded)
@@ -214,7 +214,7 @@ func (d *List) BlockedAt(revision int64, now time.Time) timeline.Blocked {
 	}
 	b := timeline.Blocked{Since: s.Since, Omitted: s.Omitted, Gates: s.Gates, Platform: s.Platform, LacksCommand: s.LacksCommand}
 	for _, p := range s.Processes {
-		b.Processes = append(b.Processes, fleet.WithDetail(p.Blocker, p.Text))
+		b.Processes = append(b.Processes, fleet.WithDetail(p.Blocker, p.Text.Message))
 	}
 	return b
 }

@@ -197,7 +197,7 @@ func (l *Lease) renewHeartbeat(d *List) {
 	if l.waitEndTime.After(now) {
 		h.Wait = l.waitReason.String()
 		h.Until = l.waitEndTime
-		encoded, _ := json.Marshal(l.waitReason) // a message always encodes
+		encoded, _ := json.Marshal(l.waitReason.Coded()) // a message always encodes
 		d.WaitMessage = string(encoded)
 	}
 	l.storedWaits, l.renewedAt = l.waits.blocked(now), now

@@ -10,9 +10,9 @@ var moreGaps = message.Declare("coverage.more-gaps", "there is more such work, w
 
 // Gap is work that the release has not controlled, or could not judge.
 type Gap struct {
-	Service string          `yaml:"service,omitempty" json:"service,omitempty"`
-	Kind    string          `yaml:"kind,omitempty" json:"kind,omitempty"`
-	Text    message.Message `yaml:"text" json:"text"`
+	Service string        `yaml:"service,omitempty" json:"service,omitempty"`
+	Kind    string        `yaml:"kind,omitempty" json:"kind,omitempty"`
+	Text    message.Coded `yaml:"text" json:"text"`
 }
 
 // maxGaps limits [Facts.Gaps], apart from a last entry that says so.
@@ -27,7 +27,7 @@ func (r *Record) AddGap(gap Gap) {
 	case len(gaps) < maxGaps:
 		gaps = append(gaps, gap)
 	case len(gaps) == maxGaps:
-		gaps = append(gaps, Gap{Text: moreGaps.New()})
+		gaps = append(gaps, Gap{Text: moreGaps.New().Coded()})
 	}
 	r.Facts.Gaps = gaps
 }

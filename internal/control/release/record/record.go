@@ -111,7 +111,7 @@ type Change struct {
 	// Event has the kind, the cause, the colour and the share of the change. Programs read it in place of Why.
 	Event response.Event `yaml:"event,flow,omitempty" json:"event,omitzero"`
 	// Skipped names the safety steps that the release skips, with the reason. It is zero in most changes.
-	Skipped message.Message `yaml:"skipped,omitempty" json:"skipped,omitzero"`
+	Skipped message.Coded `yaml:"skipped,omitempty" json:"skipped,omitzero"`
 
 	watch *monitor.State // replaces that of the record; nil in the log
 	// whyText and healthText are Why and Health with their codes; zero in the log.
@@ -235,7 +235,7 @@ func (r *Record) After(c Change, ch *sdk.Channel, now time.Time) (*Record, error
 	}
 	changed.keepTexts(c.healthText)
 	c.whyText, c.healthText = message.Message{}, message.Message{}
-	c.Skipped = changed.skippedSafetySteps(in)
+	c.Skipped = changed.skippedSafetySteps(in).Coded()
 	c.Health = TruncateReason(c.Health)
 	if slices.Contains([]Input{Fail, GateBad, Ask, AbortTooLate, Abort, Rollback, Witness, Dismiss}, in) {
 		next.Why = c.Why

@@ -22,7 +22,7 @@ type Summary struct {
 	// Why is the reason for the last abort or rollback. Without one, it is the note of the plan.
 	Why string `yaml:"why,omitempty" json:"why,omitempty"`
 	// WhyText is Why in the form that the panel translates; zero if it has no such form.
-	WhyText message.Message `yaml:"whyText,omitempty" json:"-"`
+	WhyText message.Coded `yaml:"whyText,omitempty" json:"-"`
 	// Status is that of a release that has not ended; otherwise "".
 	Status Status `yaml:"status,omitempty" json:"status,omitempty"`
 }
@@ -45,7 +45,7 @@ func (r *Record) Summary() Summary {
 		}
 	}
 	if text := r.ReasonOf(s.Why); text.Code() != "" {
-		s.WhyText = text
+		s.WhyText = text.Coded()
 	}
 	if s.Ended.IsZero() {
 		s.Status = r.State.Status

@@ -13,10 +13,10 @@ import (
 // Suspicion is a finding of the verdict without proof, as it was in its first moment. A change of the release would
 // interrupt its step, so the log lacks it.
 type Suspicion struct {
-	At      time.Time       `yaml:"at"`
-	Figures string          `yaml:"figures"`        // begins with the service
-	Text    message.Message `yaml:"text,omitempty"` // Figures with its codes; version 0.8.0 drops it
-	Example *cause.Example  `yaml:"example,omitempty"`
+	At      time.Time      `yaml:"at"`
+	Figures string         `yaml:"figures"`        // begins with the service
+	Text    message.Coded  `yaml:"text,omitempty"` // Figures with its codes; version 0.8.0 drops it
+	Example *cause.Example `yaml:"example,omitempty"`
 }
 
 // maxSuspicions limits the size of the stored release. The last ones stay, because they have led to its result.

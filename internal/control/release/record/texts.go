@@ -21,7 +21,7 @@ const (
 func (r *Record) MessageOf(text string) message.Message {
 	for _, m := range slices.Backward(r.train.Texts) {
 		if full := m.String(); full == text || len(full) > MaxReasonSize && TruncateReason(full) == text {
-			return m
+			return m.Message
 		}
 	}
 	return message.Text(text)
@@ -44,7 +44,7 @@ func (r *Record) keepTexts(messages ...message.Message) {
 		if m.Code() == "" || len(text) > maxTextBytes || secret.Hide(text) != text {
 			continue
 		}
-		all := append(slices.DeleteFunc(slices.Clone(r.train.Texts), func(kept message.Message) bool { return kept.String() == text }), m)
+		all := append(slices.DeleteFunc(slices.Clone(r.train.Texts), func(kept message.Coded) bool { return kept.String() == text }), m.Coded())
 		r.train.Texts = all[max(0, len(all)-maxTexts):]
 	}
 }

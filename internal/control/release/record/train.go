@@ -30,7 +30,7 @@ type train struct {
 	// Suspicions has the last suspicions of the gate health.
 	Suspicions []Suspicion `yaml:"suspicions,omitempty"`
 	// Texts has the newest reasons and verdicts with their codes; see [Record.MessageOf].
-	Texts []message.Message `yaml:"texts,omitempty"`
+	Texts []message.Coded `yaml:"texts,omitempty"`
 	// UsualDeployment is the time of a deployment in the earlier releases; 0: unknown.
 	UsualDeployment time.Duration `yaml:"usualDeployment,omitempty"`
 }

@@ -199,8 +199,8 @@ func (r *Record) questionsInLog() (s monitor.State) {
 // AddVerdict returns a change with the state of the response and the last answer of the gate health.
 func (r *Record) AddVerdict(c Change, watch monitor.State, health verdict.Answer) Change {
 	c.watch = &watch
-	misleads := (watch.Harm != "" || watch.Episode.Exists()) && HealthState(health) == verdict.Healthy // two colours that fail alike pass their comparison
-	if r.Step().Phase != plan.Balancing && !misleads {                                                 // a verdict on the second colour is about its hosts
+	misleads := (!watch.Harm.IsZero() || watch.Episode.Exists()) && HealthState(health) == verdict.Healthy // two colours that fail alike pass their comparison
+	if r.Step().Phase != plan.Balancing && !misleads {                                                     // a verdict on the second colour is about its hosts
 		c.Health, c.healthText = health.Text, health.Message()
 		c.HealthState = HealthState(health)
 	}
@@ -221,8 +221,8 @@ func HealthState(a verdict.Answer) verdict.State {
 // LastVerdict returns the last text of the gate health in the log, or "" if the code that is deployed
 // now has none. If users fared worse than before the release at the last change, it says that instead.
 func (r *Record) LastVerdict() string {
-	if r.watch.Harm != "" && !r.State.Over() && !r.State.isGoingBack() {
-		return r.watch.Harm
+	if !r.watch.Harm.IsZero() && !r.State.Over() && !r.State.isGoingBack() {
+		return r.watch.Harm.String()
 	}
 	return LastVerdictIn(r.Log)
 }

@@ -116,7 +116,7 @@ var notMerged = []string{
 	// The runner stores these before it acts on them, and the input of an operator may change them.
 	"Current", "Approach", "Attempts", "MayWitness", "RestoredAt", "Cover", "Asked", "Accepted",
 	// The runner stores these with its own changes. After that of an operator, it measures them again or does without.
-	"BaselineEnd", "Excused", "RampTraffic", "Harm", "HarmText", "Told.Phase",
+	"BaselineEnd", "Excused", "RampTraffic", "Harm", "Told.Phase",
 }
 
 func TestEachFieldIsMergedOrListed(t *testing.T) {

@@ -27,8 +27,8 @@ type Stored struct {
 	Carried     float64             `yaml:"carried,omitempty"`
 	Overload    response.Span       `yaml:"overload,flow,omitempty"`
 	RestoredAt  time.Time           `yaml:"restoredAt,omitempty"`
-	Harm        string              `yaml:"harm,omitempty"`
-	HarmText    message.Message     `yaml:"harmText,omitempty"` // version 0.8.0 drops it
+	Harm        message.Message     `yaml:"harm,omitempty"`
+	HarmText    message.Coded       `yaml:"harmText,omitempty"` // version 0.8.0 drops it
 	Episode     storedEpisode       `yaml:"episode,flow,omitempty"`
 	Silence     baseline.Silence    `yaml:"silence,flow,omitempty"`
 	Completion  storedCompletion    `yaml:"completion,flow,omitempty"`
@@ -66,8 +66,8 @@ type storedMode struct {
 	Purpose          string          `yaml:"purpose,omitempty"`
 	Share            response.Share  `yaml:"share,omitempty"`
 	Before           response.Share  `yaml:"before,omitempty"`
-	Reason           string          `yaml:"reason,omitempty"`
-	Text             message.Message `yaml:"text,omitempty"` // Reason with its code; version 0.5.0 drops it
+	Reason           message.Message `yaml:"reason,omitempty"`
+	Text             message.Coded   `yaml:"text,omitempty"` // Reason with its code; version 0.5.0 drops it
 	Trial            storedOrigin    `yaml:"trial,omitempty"`
 	Spared           sdk.Color       `yaml:"spared,omitempty"` // version 0.5.0 drops it
 	Suspect          response.Cause  `yaml:"suspect,omitempty"`
@@ -106,7 +106,7 @@ func (s State) Stored() Stored {
 		Overload:    s.Overload,
 		RestoredAt:  s.RestoredAt,
 		Harm:        s.Harm,
-		HarmText:    s.HarmText,
+		HarmText:    s.Harm.CodesOnly(),
 		Episode:     storedEpisode{s.Episode, s.isEpisodeTold()},
 		Silence:     s.Silence,
 		Completion:  storedCompletion{s.Totals, s.Completion},
@@ -134,8 +134,7 @@ func (s Stored) State(first sdk.Color) State {
 		Skipped:     s.Skipped.Names,
 		Traffic:     s.Traffic,
 		RampTraffic: s.RampTraffic,
-		Harm:        s.Harm,
-		HarmText:    s.HarmText,
+		Harm:        cmp.Or(s.HarmText.Message, s.Harm),
 		Episode:     s.Episode.Episode,
 		Silence:     s.Silence,
 		Totals:      s.Completion.Totals,
@@ -172,10 +171,10 @@ func encodeMode(current response.ModeState) (s storedMode) {
 		s = encodeMove(purposeFallback, m.Move, response.Code)
 	case response.InAvoidance:
 		s = encodeMove(purposeFallback, m.Move, response.Bystander)
-		s.Text = m.Reason
+		s.Reason = m.Reason
 	case response.InExperiment:
 		s = encodeMove(purposeRetest, m.Move, m.Suspect)
-		s.Text = m.Reason
+		s.Reason = m.Reason
 		s.IsWitness = m.HasWitness
 		s.HasHarmOutlasted = m.HasHarmOutlasted
 		if m.TakesDrainBack {
@@ -187,13 +186,13 @@ func encodeMode(current response.ModeState) (s storedMode) {
 		s = encodeMove(purposeRetest, m.Move, response.OldCode)
 		s.IsWitness = true
 	case response.InDismissal:
-		s = storedMode{Purpose: purposeResume, Share: m.Share, Text: m.Reason, IsWitness: true}
+		s = storedMode{Purpose: purposeResume, Share: m.Share, Reason: m.Reason, IsWitness: true}
 	case response.InSparing:
 		s = encodeMove(purposeRetest, m.Move, response.Processes)
-		s.Text = m.Reason
+		s.Reason = m.Reason
 		s.Spared = m.Color
 	}
-	s.Reason = s.Text.String()
+	s.Text = s.Reason.Coded()
 	return s
 }
 
@@ -203,7 +202,7 @@ func encodeMove(purpose string, m response.Move, suspect response.Cause) storedM
 
 func (s storedMode) decode(first sdk.Color) response.ModeState {
 	move := response.Move{Share: s.Share, Before: s.Before, From: s.Trial.From, Unserved: s.Trial.Unserved}
-	reason := s.Text.OrText(s.Reason)
+	reason := cmp.Or(s.Text.Message, s.Reason)
 	switch {
 	case s.Suspect == response.OldCode:
 		return response.InWitness{Move: move}

@@ -16,6 +16,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/response/monitor"
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
 	"github.com/bluegreen-go/bluegreen/internal/control/verdict"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/test/leakcheck"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -145,7 +146,7 @@ func TestAbortKeepsTheShareAtWhichItBegan(t *testing.T) {
 }
 
 func TestNothingIsHealthyWhileUsersSuffer(t *testing.T) {
-	r := begin(t, tutorial).goTo(12).give(record.Done, "", func(s *monitor.State) { s.Harm = "worse than before the release" })
+	r := begin(t, tutorial).goTo(12).give(record.Done, "", func(s *monitor.State) { s.Harm = message.Text("worse than before the release") })
 	health := &verdict.Health{State: verdict.Healthy, Services: map[string]verdict.State{"order": verdict.Healthy}, Operations: []verdict.Operation{{State: verdict.Healthy}}}
 	line := Of(r.Record, Input{Health: health})
 	if shown := fmt.Sprintf("%s %+v", line.Verdict, *line.Health); line.Users.State != Worse || strings.Contains(shown, "healthy") {
@@ -166,7 +167,7 @@ func TestEmergencyPagesAdviseTheNextAction(t *testing.T) {
 		"check the processes":  at(13).decide(record.Ask, response.Event{Kind: response.Asked, Cause: response.Processes}),
 		"a rollback may add to the harm": at(13).give(record.Witness, "").give(record.Done, "").give(record.Fail, "").goTo(13).
 			decide(record.Ask, response.Event{Kind: response.Asked, Cause: response.Unknown}),
-		"worse than before": at(13).give(record.GateBad, "", stop, func(s *monitor.State) { s.Harm = "worse" }),
+		"worse than before": at(13).give(record.GateBad, "", stop, func(s *monitor.State) { s.Harm = message.Text("worse") }),
 		"the cause is outside": at(5).
 			decide(record.Ask, response.Event{Kind: response.Asked, Cause: response.Outside}),
 	} {

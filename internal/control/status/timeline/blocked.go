@@ -29,7 +29,7 @@ type Blocked struct {
 type PendingGate struct {
 	Name    string          `json:"name"`
 	Verdict verdict.Verdict `json:"verdict"`
-	Text    message.Message `json:"text"`
+	Text    message.Coded   `json:"text"`
 }
 
 // String returns the answer as one line of text.

@@ -23,7 +23,7 @@ func Events(rec *record.Record, after int64) (all []Event) {
 				all = append(all, e)
 			}
 			if !c.Skipped.IsZero() {
-				e := newEvent(c.At, Runner, c.Skipped)
+				e := newEvent(c.At, Runner, c.Skipped.Message)
 				e.Revision = c.Revision
 				all = append(all, e)
 			}
@@ -49,7 +49,7 @@ func history(rec *record.Record) []Event {
 		all = slices.Insert(all, next, e)
 	}
 	for _, incident := range rec.Watch().Told.Incidents {
-		e := newEvent(incident.At, Gate, eventHarm.New(incident.Harm))
+		e := newEvent(incident.At, Gate, eventHarm.New(incident.Harm.Message))
 		e.Users = Worse
 		insert(e)
 	}
@@ -290,7 +290,7 @@ func (n *Narrator) Observe(rec *record.Record, watch monitor.State, moment respo
 	if harm != "" {
 		tell(Worse, eventHarm.New(harm))
 	}
-	isHarmed := watch.Harm != "" || n.isHarmed && watch.Episode.Exists()
+	isHarmed := !watch.Harm.IsZero() || n.isHarmed && watch.Episode.Exists()
 	if n.isHarmed && !isHarmed {
 		tell(AsBefore, eventRecovered.New())
 	}

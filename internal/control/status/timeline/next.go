@@ -71,7 +71,7 @@ func nextAfterQuestion(rec *record.Record, forward record.Input) Action {
 		return action(forward, nextWithoutMigration)
 	case cause == response.Load:
 		return action(forward, nextAddCapacity)
-	case cause == response.Processes && rec.Watch().Harm == "":
+	case cause == response.Processes && rec.Watch().Harm.IsZero():
 		return action(forward, nextMendProcesses, message.Color(rec.SparedColor()))
 	}
 	return rollbackOr(forward, rec, nextAfterHarm)
@@ -127,7 +127,7 @@ func nextAfterFailure(rec *record.Record, last record.Change) Action {
 		return action(record.Rollback, nextAfterLostRuns)
 	case rec.Step().Phase == plan.Draining && watch.Mode() == response.Stopping:
 		return action(record.Rollback, nextAfterLoadTest)
-	case watch.Harm != "" && rec.State.Deployed:
+	case !watch.Harm.IsZero() && rec.State.Deployed:
 		return rollbackOr(record.Retry, rec, nextAfterHarm)
 	case watch.Mode() == response.Stopping && rec.HasRejectedSecondColor():
 		return action(record.Retry, nextMendHosts, message.Color(rec.First().Other()))

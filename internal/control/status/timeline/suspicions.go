@@ -55,7 +55,7 @@ func newSuspicion(rec *record.Record, f verdict.Finding, table counts.Table, now
 		text = message.Join(text, textOfBystander.New())
 	}
 	s := record.Suspicion{At: now, Figures: record.TruncateReason(text.String())}
-	s.Text = text.OrText(s.Figures)
+	s.Text = text.OrText(s.Figures).Coded()
 	if c := rec.CauseOf(f, table); c != nil && len(c.Examples) > 0 {
 		s.Example = &c.Examples[0]
 	}

@@ -98,9 +98,9 @@ func (a *account) lacksReports() bool { return a.Status.Unreadable != "" || len(
 // usersByRecord returns what the runner has stored with its last change.
 func (a *account) usersByRecord() (u Users) {
 	u.Text = message.Join(a.watch.Tally.Message(a.watch.Baseline), a.watch.Skipped.Message())
-	if a.watch.Harm != "" {
+	if !a.watch.Harm.IsZero() {
 		u.State = Worse
-		u.Text = message.Join(a.watch.HarmText.OrText(a.watch.Harm), u.Text)
+		u.Text = message.Join(a.watch.Harm, u.Text)
 	}
 	if troubled := a.watch.Told.Bystanders; len(troubled) > 0 {
 		u.Text = message.Join(u.Text, usersPastBystanders.New(strings.Join(troubled, ", ")))

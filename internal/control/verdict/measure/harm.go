@@ -27,7 +27,7 @@ func (m *meter) compareWithBaseline() {
 	m.memory.Silence = m.memory.Silence.Follow(m.Counts, bystandersLast)
 	m.Counts = m.Counts.With(m.memory.Silence)
 	m.excuseCancellations()
-	m.memory.setHarm(HarmText(Welfare(m.memory, *m.Observation, leading).First(finding.Harm)))
+	m.memory.Harm = HarmText(Welfare(m.memory, *m.Observation, leading).First(finding.Harm))
 	if m.ExcusesHarm(m.decided) {
 		m.excuseHarm(leading)
 	}
@@ -77,7 +77,7 @@ func (m *meter) followEpisode(h *baseline.Harm, leading sdk.Color) {
 		e.RushAt = m.now
 	}
 	f := h.Finding()
-	m.memory.setHarm(cmp.Or(m.memory.HarmText, HarmText(f)))
+	m.memory.Harm = cmp.Or(m.memory.Harm, HarmText(f))
 	f.Processes = nameProcesses(m.Reports, f.Service, f.Color)
 	m.add(finding.LeadingHarm, f)
 }

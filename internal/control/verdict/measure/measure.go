@@ -48,7 +48,7 @@ func (m *meter) readCompleteCounts() {
 		sample := m.Counts.Sample(m.decided.RestoredAt, sdk.Blue, sdk.Green)
 		m.memory.Baseline = sample.Recount(m.Counts, m.decided.RestoredAt, m.now.Add(outcome.SlotLength))
 		m.memory.BaselineEnd = m.now
-		m.memory.setHarm(message.Message{})
+		m.memory.Harm = message.Message{}
 		m.memory.Episode = Episode{}
 		return
 	}

@@ -132,7 +132,7 @@ func TestAcceptedHarmIsNoFindingButStaysVisible(t *testing.T) {
 	r := newRelease(t, response.FullLoad)
 	r.serve(40, sdk.Blue)
 	r.decided.Accepted = []string{"harm"}
-	if found := r.serve(5, sdk.Blue).Findings; found.Has(finding.Harm, finding.Episode) || r.memory.Harm == "" {
+	if found := r.serve(5, sdk.Blue).Findings; found.Has(finding.Harm, finding.Episode) || r.memory.Harm.IsZero() {
 		t.Errorf("got %+v and the text %q", found, r.memory.Harm)
 	}
 }

@@ -28,11 +28,9 @@ type Memory struct {
 	// Traffic is the last known number of requests a second in the busiest service. RampTraffic is its value
 	// at the end of the first deployment. 0 means unknown.
 	Traffic, RampTraffic float64
-	// Harm says how users fare worse than in the baseline at present, also if that is excused; "" if they do not.
+	// Harm says how users fare worse than in the baseline at present, also if that is excused; zero if they do not.
 	// It leaves out the trouble of bystanders.
-	Harm string
-	// HarmText is Harm with its codes, if their texts are equal.
-	HarmText message.Message
+	Harm message.Message
 	// Episode has the times of harm that is not excused.
 	Episode Episode
 	// Silence is zero while all busy services report.
@@ -51,16 +49,13 @@ func (m Memory) Load() finding.Load {
 	}
 }
 
-func (m *Memory) setHarm(text message.Message) { m.Harm, m.HarmText = text.String(), text }
-
 // Summary returns the verdict with which a release ends; zero if it has nothing to add to the last one.
 func (m Memory) Summary(verdict message.Message) message.Message {
-	harm := m.HarmText.OrText(m.Harm)
 	tally := message.Join(m.Tally.Message(m.Baseline), m.Skipped.Message())
 	if tally.IsZero() {
-		return harm
+		return m.Harm
 	}
-	return message.Join(cmp.Or(harm, verdict), tally)
+	return message.Join(cmp.Or(m.Harm, verdict), tally)
 }
 
 // Totals adds up the work on which a release completes.
