@@ -289,9 +289,6 @@ func TestReportHasInventoryAndTimeout(t *testing.T) {
 	if _, hasRecord := got["stock.grpc"]; len(got) != 2 || !hasRecord || !slices.Contains(got[testService], "UnaryCall") {
 		t.Errorf("interfaces: %q, want the record and %s with its methods", got, testService)
 	}
-	if !slices.Contains(report.Caps, "failures") {
-		t.Errorf("parts: %q, want failures", report.Caps)
-	}
 }
 
 func TestServerWithoutTheSDKGetsBaggage(t *testing.T) {

@@ -38,7 +38,6 @@ type process struct {
 	healthChecks healthcheck.List
 
 	registerWithClientOnce sync.Once
-	countFailuresOnce      sync.Once
 
 	isRenewingConnection atomic.Bool // see handlePlainCaller
 

@@ -26,9 +26,6 @@ func ServerOptions(app App, others ...grpc.ServerOption) []grpc.ServerOption {
 // serverProcessOf is like processOf for a process with a server.
 func serverProcessOf(app App) *process {
 	p := processOf(app)
-	p.countFailuresOnce.Do(func() { // tells control that this process counts failed requests
-		p.client.AddPart("failures", sdk.PartFunc(func(*sdk.Channel) []string { return nil }))
-	})
 	p.census.AddServer(census.GRPC)
 	return p
 }

@@ -228,7 +228,6 @@ func (in *Installed) registerExtensions() {
 	in.tracer.Client().AddPart(inventory.Section, sdk.SectionFunc(inventory.Part(in.providedInterfaces.inventory)))
 	in.tracer.Client().AddPart(inventory.Section, sdk.SectionFunc(inventory.Part(in.routers.inventory)))
 	in.tracer.Client().AddPart(inventory.UnresolvedSection, sdk.SectionFunc(in.routers.unresolvedReferences))
-	in.tracer.Client().AddPart("failures", sdk.PartFunc(func(*sdk.Channel) []string { return nil })) // the provider's filter counts them
 }
 
 // PostProcessReferenceConfig implements dubbo-go's config.ConfigPostProcessor.

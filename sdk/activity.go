@@ -118,9 +118,7 @@ func (c *Counter) LoggedError(color Color) { c.countsByColor[color].errors.Add(1
 // LoggedWarning counts a warning that was logged for a request of the colour.
 func (c *Counter) LoggedWarning(color Color) { c.countsByColor[color].warnings.Add(1) }
 
-// Failed counts a request of the colour that ended with an error. A process that calls it has
-// a part with the name "failures" ([Client.AddPart]), so that readers of its report know that 0
-// means none.
+// Failed counts a request of the colour that ended with an error.
 func (c *Counter) Failed(color Color) { c.countsByColor[color].failed.Add(1) }
 
 // Failures returns how many requests have ended with an error in the life of this process.

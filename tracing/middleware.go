@@ -92,7 +92,7 @@ func (t *Tracer) Middleware(opts ...MiddlewareOption) func(http.Handler) http.Ha
 	if c.peers != nil {
 		c.hopWindow = followReleases(t.client, c.peers.Link)
 	}
-	t.addHTTPParts()
+	t.census.AddServer(census.HTTP)
 	wrap := func(next http.Handler) http.Handler {
 		return &handler{tracer: t, config: c, next: next, describe: describerOf(next)}
 	}

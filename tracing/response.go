@@ -5,22 +5,7 @@ import (
 	"io"
 	"net"
 	"net/http"
-
-	"github.com/bluegreen-go/bluegreen/internal/report/census"
-	"github.com/bluegreen-go/bluegreen/sdk"
 )
-
-// failureCountingPartName is the name of the part that processes have if they count failed requests, see
-// [sdk.Counter.Failed].
-const failureCountingPartName = "failures"
-
-// addHTTPParts adds the parts of an HTTP server to the client, once for all middlewares.
-func (t *Tracer) addHTTPParts() {
-	t.addHTTPPartsOnce.Do(func() {
-		t.client.AddPart(failureCountingPartName, sdk.PartFunc(func(*sdk.Channel) []string { return nil }))
-		t.census.AddServer(census.HTTP)
-	})
-}
 
 // serverBufferBytes is the size from which net/http sends a response while its handler still runs.
 const serverBufferBytes = 4 << 10

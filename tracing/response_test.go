@@ -4,7 +4,6 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
-	"slices"
 	"strings"
 	"testing"
 
@@ -37,9 +36,6 @@ func TestServerErrorsAreFailures(t *testing.T) {
 		if got := count.Failures(sdk.Blue) - before; got != tt.want {
 			t.Errorf("%s: %d failed, want %d", tt.name, got, tt.want)
 		}
-	}
-	if caps := tracer.Client().State().Caps; !slices.Contains(caps, "failures") {
-		t.Errorf("the report does not say that failures are counted: %q", caps)
 	}
 }
 

@@ -25,26 +25,24 @@ type Tracer struct {
 	isStartupWaitOver atomic.Bool // the wait at the start of the process has ended
 	logParseErrorOnce sync.Once   // for the first text that cannot be parsed
 
-	lostContexts     *lostcontext.Detector
-	process          *processState
-	dns              *dnsReport
-	traces           *recentTraces
-	census           *census.Recorder
-	listDemand       *listdemand.Demand
-	addHTTPPartsOnce *sync.Once
+	lostContexts *lostcontext.Detector
+	process      *processState
+	dns          *dnsReport
+	traces       *recentTraces
+	census       *census.Recorder
+	listDemand   *listdemand.Demand
 }
 
 // processState contains the data that all tracers of a client share.
 type processState struct {
-	counters         Counters
-	hijackedConns    hijackedConns
-	lateCalls        lateCalls
-	arrivalLog       arrivalLog
-	drainedHandlers  atomic.Int64 // running calls of HandleWhileDrained
-	awaitWorkOnce    sync.Once    // registers the shutdown hook with the first call of Go
-	dns              dnsReport
-	traces           recentTraces
-	addHTTPPartsOnce sync.Once
+	counters        Counters
+	hijackedConns   hijackedConns
+	lateCalls       lateCalls
+	arrivalLog      arrivalLog
+	drainedHandlers atomic.Int64 // running calls of HandleWhileDrained
+	awaitWorkOnce   sync.Once    // registers the shutdown hook with the first call of Go
+	dns             dnsReport
+	traces          recentTraces
 }
 
 type processKey struct{}
@@ -57,7 +55,7 @@ func New(client *sdk.Client) *Tracer {
 	p := client.Shared(processKey{}, func() any { return &processState{counters: Counters{outcomes: recorder, identity: client.Identity()}} }).(*processState)
 	return &Tracer{
 		client: client, counters: &p.counters, lostContexts: lostContextDetector(client, recorder), process: p,
-		dns: &p.dns, traces: &p.traces, census: censusRecorder(client), listDemand: listdemand.Of(client), addHTTPPartsOnce: &p.addHTTPPartsOnce,
+		dns: &p.dns, traces: &p.traces, census: censusRecorder(client), listDemand: listdemand.Of(client),
 	}
 }
 

@@ -32,11 +32,8 @@ func TestCausesAndOuterResultsAreCompared(t *testing.T) {
 		"business errors hide no panic":      {onBoth: soldOut, onNew: failing(92, 100, outcome.Panic), want: "worse: order /.*: # of # calls got panic on blue, 0 of # on green.*"},
 		"business errors hide no exception":  {onBoth: soldOut, onNew: failing(96, 100, "Timeout"), want: "different: order /.*: # of # calls got Timeout .*"},
 		"a declared exception":               {onBoth: soldOut, onNew: failing(96, 100, "Timeout"), settings: plan.Health{Expect: []string{"order Timeout"}}, want: "healthy .*"},
-		"the old SDK has no causes":          {onBoth: failing(0, 40, ""), onNew: soldOut, oldLacksOuter: true, want: "healthy .*"},
 		"middleware refuses":                 {onNew: refusing(0, 50), want: "worse: order.*: # of # calls failed on blue, 0 of # on green.*"},
 		"middleware refuses on both colours": {onBoth: refusing(0, 50), want: "healthy .*"},
-		"the old SDK counts no refusals":     {onNew: refusing(0, 50), oldLacksOuter: true, want: "healthy .*"},
-		"the old SDK still counts handlers":  {onNew: soldOut, oldLacksOuter: true, want: "worse: order.*"},
 	} {
 		t.Run(name, func(t *testing.T) { wantVerdict(t, c.judge(), c.want) })
 	}

@@ -165,5 +165,5 @@ func (h *Health) describeCoverage() (parts []message.Message) {
 	}
 	return append(parts,
 		aboutNames(textOnlyFailures, h.FailingNames()), aboutNames(textBrokenInBoth, h.BrokenNames()), aboutNames(textNotTried, h.UntriedNames()),
-		aboutNames(textNoRoutes, h.WithoutRoutes), aboutNames(textNoResults, h.WithoutResults))
+		aboutNames(textNoRoutes, h.WithoutRoutes))
 }

@@ -184,13 +184,13 @@ func TestHealthVerdictForEachScenario(t *testing.T) {
 				return s.Now.After(begin) && s.trueWithProbability(0.3), normalLatency
 			}
 		}, []int{50, 100}, "(healthy|undecided) after .*"},
-		"one process has the released SDK": {
-			func(s *shop) { s.ProcessesOf("payment", green)[0].IsOldSDK = true }, []int{50},
-			"no evidence: processes of payment report no counts; they are missing or have an older SDK",
+		"one process reports no counts": {
+			func(s *shop) { s.ProcessesOf("payment", green)[0].HasNoCounts = true }, []int{50},
+			"no evidence: processes of payment report no counts; they are missing, or their reports cannot be read",
 		},
-		"the callers see a service with the released SDK fail": {func(s *shop) {
+		"the callers see a service without counts fail": {func(s *shop) {
 			for _, p := range append(s.ProcessesOf("payment", blue), s.ProcessesOf("payment", green)...) {
-				p.IsOldSDK = true
+				p.HasNoCounts = true
 			}
 			s.setNewCodeFailureRate(0.3)
 		}, []int{25}, "worse: payment: # of # incoming calls failed on blue, 0 of # on green" + passedOn},
@@ -314,35 +314,34 @@ func TestLoadsAreSummedPerServiceAndColor(t *testing.T) {
 		return c == blue && s.trueWithProbability(0.2), normalLatency
 	}
 	s.simulateRelease(25)
-	got := Loads(s.Channel, s.Reports(), s.Now)
+	lastMinute := func(service string, color sdk.Color, now time.Time) Load {
+		traffic := ReadTraffic(s.Channel, s.Reports(), now)
+		return traffic.services[service].sum(color, outcome.SlotOf(traffic.From), outcome.SlotOf(traffic.Until)).toLoad()
+	}
+	newCode, oldCode := lastMinute("payment", blue, s.Now), lastMinute("payment", green, s.Now)
 	for name, c := range map[string]struct{ got, want float64 }{
-		"rate of blue": {got["payment"].Blue.Rate, 25}, "rate of green": {got["payment"].Green.Rate, 75}, "rate of all": {got[""].Green.Rate, 150},
-		"failed": {got["payment"].Blue.Failed, 0.19}, "p50": {got[""].Green.P50.Seconds(), 0.022}, "p99": {got[""].Green.P99.Seconds(), 1.4},
+		"rate of blue": {newCode.Rate, 25}, "rate of green": {oldCode.Rate, 75}, "whole requests": {lastMinute("", green, s.Now).Rate, 75},
+		"failed": {newCode.Failed, 0.19}, "p50": {oldCode.P50.Seconds(), 0.022}, "p99": {oldCode.P99.Seconds(), 1.4},
 	} {
 		if math.Abs(c.got/c.want-1) > 0.2 {
 			t.Errorf("%s: got %g, want about %g", name, c.got, c.want)
 		}
 	}
-	if l := got["order"].Green; l.Failed != 0 || !math.IsNaN(l.Logged) {
+	if l := lastMinute("order", green, s.Now); l.Failed != 0 || !math.IsNaN(l.Logged) {
 		t.Errorf("green of order: got %+v, want no failures, and unknown logs", l)
 	}
-	reports := s.Reports()
-	if l := Loads(s.Channel, reports, s.Now.Add(100*time.Second))["order"].Green; l.Rate != 0 || l.P50 != 0 {
+	if l := lastMinute("order", green, s.Now.Add(100*time.Second)); l.Rate != 0 || l.P50 != 0 {
 		t.Errorf("100 s after the last report: got %+v, want no requests", l)
 	}
 }
 
-func TestLoadsUseRatesReportedByOlderSDK(t *testing.T) {
+func TestLoadOfAProcessWithoutCountsIsUnknown(t *testing.T) {
 	s := newShop(1)
-	r := sdk.Report{Identity: s.ProcessesOf("order", blue)[0].Identity, At: s.Now, Caps: []string{failureCountCapability}, Channels: []sdk.ChannelReport{{
-		Channel: "checkout", Load: sdk.Load{Started: sdk.PerColor[float64]{Blue: 10}, Failed: sdk.PerColor[int64]{Blue: 60}, P99: time.Second},
+	r := sdk.Report{Identity: s.ProcessesOf("order", blue)[0].Identity, At: s.Now, Channels: []sdk.ChannelReport{{
+		Channel: "checkout", Load: sdk.Load{Started: sdk.PerColor[float64]{Blue: 10}},
 	}}}
-	got := Loads(s.Channel, []sdk.Report{r}, s.Now)["order"]
-	if got.Blue.Rate != 10 || got.Blue.Failed != 0.1 || got.Blue.P99 != 0 || !math.IsNaN(got.Green.Rate) {
-		t.Errorf("got %+v", got)
-	}
-	if got := Loads(s.Channel, []sdk.Report{r}, s.Now.Add(maxLoadReportAge))["order"]; got.Blue.Rate != 0 {
-		t.Errorf("from an old report: got %+v", got)
+	if got := ReadTraffic(s.Channel, []sdk.Report{r}, s.Now).LoadAt("order", s.Now).Blue; !math.IsNaN(got.Rate) || !math.IsNaN(got.Failed) {
+		t.Errorf("got %+v, want unknown figures", got)
 	}
 }
 

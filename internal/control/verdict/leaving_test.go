@@ -23,11 +23,9 @@ type leavingCase struct {
 	// callsBank means that payment calls a further service.
 	callsBank             bool
 	unchanged, bystanders []string
-	// earlierSDK is the colour whose processes do not count deliveries.
-	earlierSDK sdk.Color
 	// lacksMidway means that the processes of the old code count deliveries, but no answers that are cut midway.
 	lacksMidway bool
-	// isGRPC means that earlier versions count a cancelled attempt as a success.
+	// isGRPC means that the adapter counts a cancelled attempt as a success, before its correction.
 	isGRPC bool
 	expect []string
 	want   string
@@ -88,7 +86,6 @@ func (c *leavingCase) judge(seed uint64) (h *Health) {
 	}
 	s.healthSettings, s.unchanged, s.bystanders = &plan.Health{Expect: c.expect}, c.unchanged, c.bystanders
 	for _, p := range s.Processes {
-		p.LacksDelivery = p.Color != sdk.Neutral && p.Color == c.earlierSDK
 		p.LacksMidway = c.lacksMidway && p.Color == green
 	}
 	s.SetBlueShare(50)
@@ -110,25 +107,20 @@ func TestClientsThatLeaveAreCompared(t *testing.T) {
 		fails   = `worse: payment ?\w*: # of # (incoming )?calls failed on blue, 0 of # on green.*`
 	)
 	for name, c := range map[string]leavingCase{
-		"a service hangs":                      {hangs: 0.04, want: hangs},
-		"a service hangs behind gRPC":          {hangs: 0.04, isGRPC: true, want: hangs},
-		"answers come late":                    {isLate: 0.04, want: "worse: gateway: the clients of # of # requests left before the answer on blue, 0 of # on green"},
-		"answers are cut":                      {cuts: 0.04, want: fails},
-		"answers are cut midway":               {cutsMidway: 0.04, want: fails},
-		"the old code cannot count those":      {cutsMidway: 0.1, lacksMidway: true, want: healthy},
-		"but it counts other cut answers":      {cuts: 0.04, lacksMidway: true, want: fails},
-		"impatient clients":                    {impatient: 0.1, want: healthy},
-		"impatient clients hide no errors":     {impatient: 0.15, fails: 0.04, want: fails},
-		"more hedges":                          {losesHedge: 0.3, want: healthy},
-		"a declared longer poll":               {hangs: 0.2, expect: []string{"payment Canceled"}, want: healthy},
-		"declared late answers":                {isLate: 0.2, expect: []string{"order left"}, want: healthy},
-		"a declaration excuses no errors":      {fails: 0.04, expect: []string{"payment Canceled"}, want: fails},
-		"nor a service that it does not name":  {hangs: 0.2, expect: []string{"order left"}, want: "worse: payment: callers cancelled .*"},
-		"the update of the SDK":                {impatient: 0.1, earlierSDK: green, want: healthy},
-		"the update of the SDK with gRPC":      {impatient: 0.1, earlierSDK: green, isGRPC: true, want: healthy},
-		"the update compares no cut answers":   {cuts: 0.1, earlierSDK: green, want: healthy},
-		"the update still compares the errors": {fails: 0.04, earlierSDK: green, want: fails},
-		"a return to the earlier SDK":          {impatient: 0.1, earlierSDK: blue, want: healthy},
+		"a service hangs":                     {hangs: 0.04, want: hangs},
+		"a service hangs behind gRPC":         {hangs: 0.04, isGRPC: true, want: hangs},
+		"answers come late":                   {isLate: 0.04, want: "worse: gateway: the clients of # of # requests left before the answer on blue, 0 of # on green"},
+		"answers are cut":                     {cuts: 0.04, want: fails},
+		"answers are cut midway":              {cutsMidway: 0.04, want: fails},
+		"the old code cannot count those":     {cutsMidway: 0.1, lacksMidway: true, want: healthy},
+		"but it counts other cut answers":     {cuts: 0.04, lacksMidway: true, want: fails},
+		"impatient clients":                   {impatient: 0.1, want: healthy},
+		"impatient clients hide no errors":    {impatient: 0.15, fails: 0.04, want: fails},
+		"more hedges":                         {losesHedge: 0.3, want: healthy},
+		"a declared longer poll":              {hangs: 0.2, expect: []string{"payment Canceled"}, want: healthy},
+		"declared late answers":               {isLate: 0.2, expect: []string{"order left"}, want: healthy},
+		"a declaration excuses no errors":     {fails: 0.04, expect: []string{"payment Canceled"}, want: fails},
+		"nor a service that it does not name": {hangs: 0.2, expect: []string{"order left"}, want: "worse: payment: callers cancelled .*"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			for seed := range uint64(3) {

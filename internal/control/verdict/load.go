@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/control/fleet/counts"
 	"github.com/bluegreen-go/bluegreen/internal/control/verdict/aggregate"
 	"github.com/bluegreen-go/bluegreen/internal/control/verdict/compare"
 	"github.com/bluegreen-go/bluegreen/internal/report/outcome"
@@ -19,41 +18,6 @@ type Load struct {
 	Failed   float64 // part of the requests
 	Logged   float64 // errors per request
 	P50, P99 time.Duration
-}
-
-// Loads returns the load of each service of an active channel in the last minute, and their sum under "". It
-// uses the same counts as [Judge]. Processes that do not report these counts add their own rates, but
-// no durations: percentiles cannot be added. [ReadTraffic] follows changes sooner.
-func Loads(ch *sdk.Channel, reports []sdk.Report, now time.Time) map[string]sdk.PerColor[Load] {
-	sums := map[serviceColor]*loadSum{}
-	for _, service := range append([]string{""}, ch.Services...) {
-		for _, color := range sdk.Colors {
-			sums[serviceColor{service, color}] = &loadSum{}
-		}
-	}
-	fleet := aggregate.ReadIntervals(ch, sdk.Neutral, counts.Read(ch.Name, reports), now, nil)
-	from, to := lastReportedMinute(fleet)
-	for _, service := range ch.Services {
-		for _, k := range fleet.Service(service).Keys {
-			for in := range fleet.IntervalsOf(k) {
-				if k.Kind != outcome.Attempt {
-					sums[serviceColor{service, in.Color}].addInterval(k.Kind, in.Interval, from, to)
-					sums[serviceColor{"", in.Color}].addInterval(k.Kind, in.Interval, from, to)
-				}
-			}
-		}
-	}
-	for i := range reports {
-		if id := reports[i].Identity; id.Color != sdk.Neutral && ch.Has(id.Service) && !reports[i].Leaving {
-			sums[newServiceColor(id)].addProcess(ch.Name, &reports[i], now)
-			sums[serviceColor{"", id.Color}].addProcess(ch.Name, &reports[i], now)
-		}
-	}
-	loads := map[string]sdk.PerColor[Load]{}
-	for at, sum := range sums {
-		loads[at.service] = loads[at.service].With(at.color, sum.toLoad())
-	}
-	return loads
 }
 
 // lastReportedMinute returns the last minute that all processes have reported, or the part of it that has
@@ -75,8 +39,7 @@ func lastReportedMinute(fleet *aggregate.Fleet) (from, to outcome.Slot) {
 type loadSum struct {
 	requestRate, failureRate, errorLogRate float64
 	latencies                              outcome.Histogram
-	hasProcess                             bool
-	hasFailureCounts, hasLogCounts         bool
+	hasProcess, hasLogCounts               bool
 }
 
 // addInterval adds the part of an interval that lies between two slots.
@@ -94,25 +57,10 @@ func (s *loadSum) addInterval(kind outcome.Kind, in *outcome.Interval, from, to 
 	s.latencies.Add(in.Latencies)
 }
 
-// failureCountCapability is the capability that a process reports if it counts failed requests in its load.
-const failureCountCapability = "failures"
-
-// maxLoadReportAge is the age at which the rates in a report count as 0. A process with requests reports more
-// often, and older versions do not report the end of their requests.
-const maxLoadReportAge = 90 * time.Second
-
-// addProcess notes what a process counts, and adds its rates if it reports no history.
-func (s *loadSum) addProcess(channel string, r *sdk.Report, now time.Time) {
-	c, isKnown := r.Of(channel)
-	if !isKnown {
-		return
-	}
-	s.hasProcess, s.hasLogCounts = true, s.hasLogCounts || slices.Contains(r.Caps, LogsPart)
-	s.hasFailureCounts = s.hasFailureCounts || c.Outcomes != "" || slices.Contains(r.Caps, failureCountCapability)
-	if c.Outcomes == "" && now.Sub(r.At) < maxLoadReportAge {
-		s.requestRate += c.Load.Started.Blue + c.Load.Started.Green
-		s.failureRate += float64(c.Load.Failed.Blue+c.Load.Failed.Green) / time.Minute.Seconds()
-		s.errorLogRate += float64(c.Load.Errors.Blue+c.Load.Errors.Green) / time.Minute.Seconds()
+// addProcess notes what a process counts. A process without a history adds nothing.
+func (s *loadSum) addProcess(channel string, r *sdk.Report) {
+	if c, _ := r.Of(channel); c.Outcomes != "" {
+		s.hasProcess, s.hasLogCounts = true, s.hasLogCounts || slices.Contains(r.Caps, LogsPart)
 	}
 }
 
@@ -121,7 +69,7 @@ func (s *loadSum) toLoad() Load {
 	if s.hasProcess {
 		l.Rate = s.requestRate
 	}
-	if s.requestRate > 0 && s.hasFailureCounts {
+	if s.requestRate > 0 && s.hasProcess {
 		l.Failed = min(1, max(0, s.failureRate)/s.requestRate)
 	}
 	if s.requestRate > 0 && s.hasLogCounts {

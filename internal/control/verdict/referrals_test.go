@@ -21,7 +21,7 @@ func TestOneReferredMessageNeedsADecision(t *testing.T) {
 		"in the ramp":              {green, false, nil, "no evidence.*; note: " + finding},
 		"before the last drain":    {green, true, nil, "different: " + finding},
 		"accepted":                 {green, true, []string{"order stock referred"}, "no evidence.*; note: " + finding},
-		"the new code has done it": {blue, true, nil, "no evidence.*older SDK"},
+		"the new code has done it": {blue, true, nil, "no evidence.*cannot be read"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := fleetsim.New(1, time.Unix(1_800_000_000, 0), 2, "order")

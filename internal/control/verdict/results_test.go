@@ -18,21 +18,15 @@ type orderRequest struct {
 }
 
 type resultCase struct {
-	onNew, onBoth  func(*orderRequest) // from the first share on
-	settings       plan.Health
-	oldHasNoTotals bool
-	oldLacksOuter  bool
-	want           string
+	onNew, onBoth func(*orderRequest) // from the first share on
+	settings      plan.Health
+	want          string
 }
 
 // judge returns the first verdict that stops a step of 25 %, or the last one. Each request to the route /buy calls
 // payment, sends to a topic and reports an outcome.
 func (c resultCase) judge() (h *Health) {
 	f := fleetsim.New(1, time.Unix(1_800_000_000, 0), 2, "order")
-	for _, p := range f.ProcessesOf("order", green) {
-		p.HasNoTotals = c.oldHasNoTotals
-		p.LacksOuter = c.oldLacksOuter
-	}
 	for second := range 120 {
 		if second == 20 {
 			f.SetBlueShare(25)
@@ -95,7 +89,6 @@ func TestResultsAreComparedByOperation(t *testing.T) {
 		"a busy route is silent": {onNew: inBuy(func(r *orderRequest) { r.Route = "/list" }), want: "undecided .*; 1 of 2 operations; not tried: order /buy"},
 		"required and tried":     {settings: plan.Health{Require: []string{"order /buy"}}, want: healthy},
 		"required and untried":   {settings: plan.Health{Require: []string{"order settle"}}, want: "different: order settle: the plan requires it.*"},
-		"the SDK is upgraded":    {onBoth: inBuy(answering("404")), oldHasNoTotals: true, want: "healthy after # requests on blue, for 1 of 1 changed service; no evidence on the results of order .older SDK."},
 		"a business outcome": {
 			onNew: inBuy(func(r *orderRequest) { r.marks = append(r.marks, outcome.Mark{Kind: outcome.Missed, Name: "paid"}) }),
 			want:  `worse: order /buy: "paid" was not ok in # of # calls` + figures,

@@ -22,9 +22,6 @@ func (h *Health) addService(s *aggregate.Service, tests *compare.Result) {
 	if s.IsExternal {
 		h.External = append(h.External, s.Name)
 	}
-	if s.LacksTotals {
-		h.WithoutResults = append(h.WithoutResults, s.Name)
-	}
 }
 
 // evidenceOf returns the state that the requests of a service allow if it has no finding.

@@ -46,7 +46,7 @@ func ReadTraffic(ch *sdk.Channel, reports []sdk.Report, now time.Time) *Traffic 
 	}
 	for i := range reports {
 		if id := &reports[i].Identity; id.Color != sdk.Neutral && ch.Has(id.Service) && !reports[i].Leaving {
-			t.services[id.Service].processes[id.Color].addProcess(ch.Name, &reports[i], now)
+			t.services[id.Service].processes[id.Color].addProcess(ch.Name, &reports[i])
 			whole := &t.services[""].processes[id.Color]
 			whole.hasLogCounts = whole.hasLogCounts || slices.Contains(reports[i].Caps, LogsPart)
 		}
@@ -143,7 +143,7 @@ func (t *Traffic) loadOf(f *flow, to outcome.Slot) (loads sdk.PerColor[Load]) {
 // markCounted says that a colour without intervals has had no requests.
 func (f *flow) markCounted() {
 	for _, color := range sdk.Colors {
-		f.processes[color].hasProcess, f.processes[color].hasFailureCounts = true, true
+		f.processes[color].hasProcess = true
 	}
 }
 

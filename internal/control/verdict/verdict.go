@@ -56,8 +56,6 @@ type Health struct {
 	Unchanged []string `json:"unchanged,omitempty"`
 	// Operations has the state of each operation, with the differences first.
 	Operations []Operation `json:"operations,omitempty"`
-	// WithoutResults lists the services with a process whose SDK counts only failures and durations.
-	WithoutResults []string `json:"withoutResults,omitempty"`
 	// WithoutRoutes lists the services whose new code serves HTTP and reports no routes, so a rare route can fail unnoticed.
 	WithoutRoutes []string `json:"withoutRoutes,omitempty"`
 	// Uncounted lists the services with a colour that has no report, or a process that does not count.

@@ -129,9 +129,6 @@ func (k Kind) IsCut() bool { return cutCall <= k && k <= cutAttempt || k.IsMidwa
 // IsMidway reports whether only a process with [History.CountsMidway] counts k.
 func (k Kind) IsMidway() bool { return midwayCall <= k && k <= midwayAttempt }
 
-// NeedsDelivery reports whether only a process with [History.CountsDelivery] counts k.
-func (k Kind) NeedsDelivery() bool { return k >= cutCall }
-
 // Among returns the kind of the requests among which those of k are the bad ones. It returns k if that counts
 // good requests too.
 func (k Kind) Among() Kind {
@@ -199,9 +196,7 @@ type History struct {
 	IsCut bool
 	// IsBrief is [Limit.IsBrief].
 	IsBrief bool
-	// CountsOuter means that the process counts the outer kinds and [FailedAs]. Earlier versions count neither.
-	CountsOuter bool
-	// CountsDelivery means that the process counts the cut kinds, [Left], [Canceled] and [Retracted].
+	// CountsDelivery means that the process counts all kinds before the midway kinds. Versions from 0.9.0 on set it.
 	CountsDelivery bool
 	// CountsMidway means that the process counts the midway kinds.
 	CountsMidway bool

@@ -28,8 +28,6 @@ type Recorder struct {
 	IsEntry atomic.Bool
 	// ClockError is the time in nanoseconds by which the wall clock is ahead. Only the simulated world sets it.
 	ClockError atomic.Int64
-	// OmitsDelivery gives the histories the form of a version without [History.CountsDelivery]. Only simulations set it.
-	OmitsDelivery atomic.Bool
 	// OnSample is called with each sample, and learns whether the process belongs to an active channel. It returns
 	// true to get a report like one for new requests. Work that does not end would otherwise cause none.
 	OnSample atomic.Pointer[func(isMember bool) (hasNews bool)]

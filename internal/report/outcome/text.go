@@ -25,7 +25,7 @@ const formatVersion = 1
 // An empty stream of one of these kinds sets a flag of the history. Earlier readers skip it.
 const (
 	deliveryFlag Kind = 124 // with the colour 1, it sets CountsMidway too
-	outerFlag    Kind = 125
+	outerFlag    Kind = 125 // sets nothing; without it, 0.9.0 ignores the outer kinds of the whole service
 	cutFlag      Kind = 126
 	briefFlag    Kind = 127
 )
@@ -50,10 +50,8 @@ func (h History) Text() string {
 	if h.IsBrief {
 		put(int64(briefFlag), 0, 0, 0)
 	}
-	if h.CountsOuter {
-		put(int64(outerFlag), 0, 0, 0)
-	}
 	if h.CountsDelivery {
+		put(int64(outerFlag), 0, 0, 0)
 		put(int64(deliveryFlag), boolNumber(h.CountsMidway), 0, 0)
 	}
 	for _, s := range h.Streams {
@@ -114,8 +112,6 @@ func Parse(text string) (History, error) {
 			h.Streams = append(h.Streams, s)
 		case s.Kind == deliveryFlag:
 			h.CountsDelivery, h.CountsMidway = true, s.Color > 0
-		case s.Kind == outerFlag:
-			h.CountsOuter = true
 		case s.Kind == cutFlag:
 			h.IsCut = true
 		case s.Kind == briefFlag:

@@ -1,6 +1,7 @@
 package outcome
 
 import (
+	"bytes"
 	"encoding/base64"
 	"errors"
 	"reflect"
@@ -26,6 +27,17 @@ func TestFormat(t *testing.T) {
 	}
 	if got, err := Parse(sampleText); err != nil || !reflect.DeepEqual(got, sampleHistory) {
 		t.Errorf("got %+v, %v\nwant %+v", got, err, sampleHistory)
+	}
+}
+
+// Version 0.9.0 compares the outer kinds and those about delivery only if all processes of a service send these flags.
+func TestHistoryHasTheFlagsThatReleasedReadersNeed(t *testing.T) {
+	var recorder Recorder
+	now := time.Unix(1_800_000_000, 0)
+	recorder.Sample(now, []Release{{Channel: "shop"}})
+	got, err := base64.RawStdEncoding.DecodeString(recorder.Channel("shop").Text(now, time.Second))
+	if want := []byte{125, 0, 0, 0, 124, 1, 0, 0}; err != nil || !bytes.HasSuffix(got, want) {
+		t.Errorf("got %v, %v; want the ending %v", got, err, want)
 	}
 }
 

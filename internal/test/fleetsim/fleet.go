@@ -27,13 +27,9 @@ type Fleet struct {
 // Process is one process of a [Fleet].
 type Process struct {
 	sdk.Identity
-	// IsCutOff hides its report, IsOldSDK the outcomes in it, HasNoTotals only the totals.
-	IsCutOff, IsOldSDK, HasNoTotals bool
-	// LacksOuter makes its report say that it counts neither outer results nor causes.
-	LacksOuter bool
-	// LacksDelivery sets [outcome.Recorder.OmitsDelivery].
-	LacksDelivery bool
-	// LacksMidway clears [outcome.History.CountsMidway].
+	// IsCutOff hides its report, and HasNoCounts the outcomes in it.
+	IsCutOff, HasNoCounts bool
+	// LacksMidway clears [outcome.History.CountsMidway], as in the reports of 0.9.0.
 	LacksMidway bool
 	// Heap is its live heap in bytes.
 	Heap int64
@@ -181,16 +177,13 @@ func (p *Process) sampleOutcomes() {
 func (p *Process) updateReport() {
 	ch, now := p.fleet.Channel, p.fleet.Now.Add(p.ClockSkew)
 	of := sdk.ChannelReport{Channel: ch.Name, Revision: ch.Revision, Converged: ch.Revision}
-	p.recorder.OmitsDelivery.Store(p.LacksDelivery)
-	if !p.IsOldSDK && !p.HasNoTotals {
+	if !p.HasNoCounts {
 		of.Totals = p.Counts().TotalsText(now, p.Heap, 0)
+		of.Outcomes = p.Counts().Text(now, ReportInterval)
 	}
-	if !p.IsOldSDK {
-		of.Outcomes = p.recorder.Channel(ch.Name).Text(now, ReportInterval)
-	}
-	if p.LacksOuter || p.LacksMidway {
+	if p.LacksMidway {
 		history, _ := outcome.Parse(of.Outcomes)
-		history.CountsOuter, history.CountsMidway = !p.LacksOuter, false
+		history.CountsMidway = false
 		of.Outcomes = history.Text()
 	}
 	p.report = sdk.Report{Identity: p.Identity, Seq: p.report.Seq + 1, At: now, Origin: sdk.FromSource, Channels: []sdk.ChannelReport{of}}

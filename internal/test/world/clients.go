@@ -8,7 +8,6 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/internal/control/status/timeline"
 	"github.com/bluegreen-go/bluegreen/internal/wait/pause"
-	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 const (
@@ -23,19 +22,7 @@ const (
 // leavingKinds lists the ways in which new code is bad only for clients that give up.
 var leavingKinds = []string{"sticks"}
 
-// The values of [Story.EarlierSDK].
-const (
-	earlierInOldCode = "old"
-	earlierInAll     = "all"
-)
-
 func (s *Story) hasLeavingClients() bool { return s.Patience > 0 || s.Impatient > 0 }
-
-// hasEarlierSDK reports whether the process sends the reports of the previous SDK.
-func (p *process) hasEarlierSDK() bool {
-	isOldCode := p.host.color != sdk.Neutral && p.code() == oldVersion
-	return p.world.EarlierSDK == earlierInAll || p.world.EarlierSDK == earlierInOldCode && isOldCode
-}
 
 // clientContext returns a context that is cancelled when the client of a request gives up.
 func (w *world) clientContext() (context.Context, context.CancelFunc) {
@@ -107,7 +94,7 @@ func numberIn(text string, pattern *regexp.Regexp) (n int, isFound bool) {
 // checkLedger compares the line users: of the stored release with what the clients have seen.
 func (j *judge) checkLedger() {
 	w := j.world
-	if !w.hasLeavingClients() || w.EarlierSDK != "" {
+	if !w.hasLeavingClients() {
 		return
 	}
 	rec, err := w.readStoredRelease()

@@ -92,7 +92,6 @@ func (p *process) main() (err error) {
 	}
 	defer func() { _ = p.Stop() }() // after a failed start
 	outcome.RecorderOf(p.Client()).ClockError.Store(h.clockOffset.Load())
-	outcome.RecorderOf(p.Client()).OmitsDelivery.Store(p.hasEarlierSDK())
 	for _, work := range p.world.workloads {
 		if err := work.start(p); err != nil {
 			return err

@@ -52,8 +52,6 @@ type Story struct {
 	Impatient float64
 	// Hedge is the time after which a caller sends a second call; 0: never.
 	Hedge time.Duration
-	// EarlierSDK says which processes send the reports of the previous SDK: old, for the old code, or all; "": none.
-	EarlierSDK string
 
 	// The text of a story lacks the following fields.
 
@@ -115,7 +113,7 @@ func (s *Story) settings() []setting {
 		newSetting("ramp", &s.Ramp, word), newSetting("deploy", &s.Deploy, word), newSetting("differs", &s.Differs, word),
 		newSetting("gate", &s.Gate, word), newSetting("train", &s.Train, strconv.Atoi),
 		newSetting("patience", &s.Patience, time.ParseDuration), newSetting("impatient", &s.Impatient, number),
-		newSetting("hedge", &s.Hedge, time.ParseDuration), newSetting("earlier-sdk", &s.EarlierSDK, word),
+		newSetting("hedge", &s.Hedge, time.ParseDuration),
 		newSetting("no-witness", &s.ForbidsWitness, strconv.ParseBool),
 		newSetting("undeclared", &s.DeclaresNothing, strconv.ParseBool),
 		newSetting("rule", &s.Rule, word), newSetting("unanswered", &s.IgnoresQuestions, time.ParseDuration),
@@ -165,7 +163,6 @@ func (s Story) validate() error {
 	problems = append(problems, checkOneOf("entry", s.Entry, []string{entryOutside, entryInside}))
 	problems = append(problems, checkOneOf("protocol", s.Protocol, []string{protocolHTTP, protocolGRPC}))
 	problems = append(problems, checkOneOf("gate", s.Gate, []string{"", gateBeforeLock, gateBehindLock, gateWithoutLock}))
-	problems = append(problems, checkOneOf("earlier SDK", s.EarlierSDK, []string{"", earlierInOldCode, earlierInAll}))
 	if min(s.Services, s.Processes, s.Gateways) < 1 || s.Services > len(allServices) {
 		problems = append(problems, errors.New("story: want 1 to 3 services, and at least one process and one gateway"))
 	}

@@ -32,7 +32,7 @@ func TestGateSeesWhatClientsGet(t *testing.T) {
 		"calls of gRPC hang":            {story: "protocol=grpc patience=1s bad:stock-sticks@start", wantReason: hangs},
 		"errors among impatient users":  {story: "protocol=grpc impatient=10 bad:stock-ails@start", wantReason: `worse: stock.* failed on blue`},
 		"hedged calls":                  {story: "services=1 hedge=18ms", code: slowerByAFifth},
-		"the update of the SDK":         {story: "protocol=grpc entry=inside impatient=10 earlier-sdk=old"},
+		"impatient users":               {story: "protocol=grpc entry=inside impatient=10"},
 		"the plan declares a long poll": {story: "patience=1s bad:stock-sticks@start", expect: "stock Canceled"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -87,7 +87,7 @@ func TestAimsForClients(t *testing.T) {
 			t.Errorf("got %d of %d stops while the old code ran, want 95 %%", f.stoppedEarly, f.runs())
 		}
 	})
-	for name, story := range map[string]string{"equal": "impatient=10", "update": "services=2 entry=inside impatient=10 earlier-sdk=old"} {
+	for name, story := range map[string]string{"equal": "impatient=10", "entry inside": "services=2 entry=inside impatient=10"} {
 		t.Run(name, func(t *testing.T) {
 			if f := measureClients(t, story, nil); f.isTooStrict() {
 				t.Errorf("got the ends %v, want at most 1 %% of aborts and 2 %% of questions", f.ends)
@@ -96,9 +96,9 @@ func TestAimsForClients(t *testing.T) {
 	}
 	t.Run("errors", func(t *testing.T) {
 		const reportInterval = 11 * time.Second
-		is, was := measureClients(t, "impatient=10", failsAtRate(0.04)), measureClients(t, "impatient=10 earlier-sdk=all", failsAtRate(0.04))
+		is, was := measureClients(t, "impatient=10", failsAtRate(0.04)), measureClients(t, "impatient=0", failsAtRate(0.04))
 		if is.ends[record.Completed] > 0 || median(is.times) > median(was.times)+reportInterval {
-			t.Errorf("got %v, want stops as soon as with the previous SDK: %v", &is.figures, &was.figures)
+			t.Errorf("got %v, want stops as soon as without impatient clients: %v", &is.figures, &was.figures)
 		}
 	})
 }

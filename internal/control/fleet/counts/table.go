@@ -24,7 +24,7 @@ type Table struct {
 type Process struct {
 	*sdk.Report
 
-	// The encoded parts. They are "" in reports of earlier versions.
+	// The encoded parts. They are "" until the process has seen that the channel is active.
 	HistoryText, TotalsText string
 
 	history *outcome.History

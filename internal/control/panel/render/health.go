@@ -73,7 +73,6 @@ func (v *Views) newVerdict(h *verdict.Health) HealthView {
 		add("broken-operations", h.BrokenNames())
 		add("untried", h.UntriedNames())
 		add("without-routes", h.WithoutRoutes)
-		add("without-results", h.WithoutResults)
 		if h.State == verdict.Healthy {
 			add("unproven", h.Unproven)
 		}

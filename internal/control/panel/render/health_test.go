@@ -29,7 +29,7 @@ func TestEveryVerdictHasTexts(t *testing.T) {
 	for measure := range strings.FieldsSeq("answer outcome calls sends reports unfinished new unused unattended referred untried duration brake heap goroutines") {
 		all = append(all, &verdict.Health{State: verdict.Different, Findings: []verdict.Finding{{Service: "a", Measure: measure, Result: "r"}}})
 	}
-	all = append(all, &verdict.Health{State: verdict.Healthy, Operations: []verdict.Operation{{Service: "a", State: verdict.Untried}}, WithoutResults: many})
+	all = append(all, &verdict.Health{State: verdict.Healthy, Operations: []verdict.Operation{{Service: "a", State: verdict.Untried}}, WithoutRoutes: many})
 	for _, of := range []string{"calls", "requests", "messages", "runs", "attempts", "logs", "processes"} {
 		all = append(all, &verdict.Health{State: verdict.Worse, Findings: []verdict.Finding{{Service: "a", Of: of}, {Service: "b", Of: of}, {Service: "c", IsPassedOn: true}}})
 	}

@@ -30,13 +30,12 @@ type Fleet struct {
 	FirstCommonSlot     outcome.Slot // no report is cut after it
 	HasBriefReports     bool         // only witnesses name their calls
 
-	byName        map[string]*Service
-	calls         counts.Calls // to the services of the channel
-	streams       map[Key][]hostStream
-	openingSlots  sdk.PerColor[outcome.Slot] // see [outcome.History.ReopenedSlot]
-	isIdle        []bool                     // by the index of the report: the process has counted nothing since
-	hasEarlierSDK bool                       // a process of the channel sends no prompt reports
-	periodBuffer  []Period                   // for SumByPeriod
+	byName       map[string]*Service
+	calls        counts.Calls // to the services of the channel
+	streams      map[Key][]hostStream
+	openingSlots sdk.PerColor[outcome.Slot] // see [outcome.History.ReopenedSlot]
+	isIdle       []bool                     // by the index of the report: the process has counted nothing since
+	periodBuffer []Period                   // for SumByPeriod
 }
 
 // hostStream is a stream of one process.
@@ -125,10 +124,7 @@ func (f *Fleet) addServices(rows []counts.Process) {
 		f.addService(name)
 	}
 	for _, p := range rows {
-		s := f.addService(p.Identity.Service)
-		if p.Identity.Color != sdk.Neutral && p.HistoryText != "" && p.TotalsText == "" {
-			s.LacksTotals = true
-		}
+		f.addService(p.Identity.Service)
 	}
 	f.Services = slices.SortedFunc(maps.Values(f.byName), func(a, b *Service) int { return cmp.Compare(a.Name, b.Name) })
 }
@@ -153,12 +149,9 @@ func (f *Fleet) addProcess(r *sdk.Report, h *outcome.History, hasCounts bool) {
 	}
 	s.Processes = s.Processes.With(color, s.Processes.Of(color)+1)
 	s.lacksCounts = s.lacksCounts || !hasCounts
-	s.LacksOuter = s.LacksOuter || hasCounts && !h.CountsOuter
-	s.LacksDelivery = s.LacksDelivery || hasCounts && !h.CountsDelivery
-	s.LacksMidway = s.LacksMidway || hasCounts && !h.CountsMidway
+	s.lacksMidway = s.lacksMidway || hasCounts && !h.CountsMidway
 	if !h.IsBrief {
 		s.witnesses = s.witnesses.With(color, s.witnesses.Of(color)+1)
-		f.hasEarlierSDK = f.hasEarlierSDK || !r.FollowsReporting
 	}
 }
 
@@ -174,9 +167,6 @@ func (f *Fleet) addStreams(id *sdk.Identity, streams []outcome.Stream) {
 			kind, stream = outcome.Attempt, new(s.AsCorrection())
 		}
 		key := Key{id.Service, kind, s.Name}
-		if service.LacksTotals { // earlier versions do not name the topic
-			key = key.WithoutTopic()
-		}
 		if kind.Among() == outcome.Attempt {
 			if !f.Channel.Has(s.Name) {
 				continue
@@ -194,11 +184,7 @@ func (f *Fleet) addStreams(id *sdk.Identity, streams []outcome.Stream) {
 // processes report the new code's requests within seconds, it does not wait for the other reports: the witnesses stand
 // for the old code.
 func (f *Fleet) FirstUnsampledSlot() outcome.Slot {
-	switch ch := f.Channel; {
-	case ch.Reporting == nil:
-	case ch.Reporting.Sample > 0:
-	case f.hasEarlierSDK:
-	case ch.MayBrake(f.New):
+	if ch := f.Channel; ch.Reporting != nil && ch.Reporting.Sample <= 0 && ch.MayBrake(f.New) {
 		return max(f.FirstIncompleteSlot, outcome.SlotOf(f.Now.Add(-promptDelay)))
 	}
 	return f.FirstIncompleteSlot

@@ -42,10 +42,6 @@ type Service struct {
 	Processes      sdk.PerColor[int] // 0 outside the channel
 	Callees        map[string]bool   // the services of the channel that it calls, also through others
 	Keys           []Key             // the subjects with intervals, sorted
-	LacksTotals    bool              // a process has an earlier SDK, which reports only intervals
-	LacksOuter     bool              // a process has an earlier SDK, which counts neither outer results nor causes
-	LacksDelivery  bool              // a process has an earlier SDK, see [outcome.History.CountsDelivery]
-	LacksMidway    bool              // a process has an earlier SDK, see [outcome.History.CountsMidway]
 	// Leaving has the subjects of the kinds [outcome.Left] and [outcome.Canceled] with intervals, sorted. They are not
 	// part of Keys, because their requests are among those of other subjects.
 	Leaving []Key
@@ -53,6 +49,7 @@ type Service struct {
 
 	witnesses   sdk.PerColor[int] // the part of Processes that names its calls
 	lacksCounts bool              // a process reports no intervals
+	lacksMidway bool              // a process has SDK 0.9.0, see [outcome.History.CountsMidway]
 }
 
 // IsCounted reports whether both colours have processes, and all of them count their requests.
@@ -60,17 +57,10 @@ func (s *Service) IsCounted() bool {
 	return !s.lacksCounts && min(s.Processes.Blue, s.Processes.Green) > 0
 }
 
-// comparableKind returns the kind under which the counts of a process are added up. Outer results join the
-// others if all processes count them. Otherwise ok is false for them: only one colour would have such requests.
-// The same holds for the kinds about delivery.
+// comparableKind returns the kind under which the counts of a process are added up. ok is false for a kind that
+// not all processes count, because only one colour would have such requests.
 func (s *Service) comparableKind(k outcome.Kind) (base outcome.Kind, ok bool) {
-	switch {
-	case k.IsMidway():
-		return k.Base(), !s.LacksMidway
-	case k.NeedsDelivery():
-		return k.Base(), !s.LacksDelivery
-	}
-	return k.Base(), !k.IsOuter() || !s.LacksOuter
+	return k.Base(), !k.IsMidway() || !s.lacksMidway
 }
 
 // LacksOldTotals reports whether the service has old code, but no totals of it.

@@ -1,11 +1,15 @@
 package baseline
 
 import (
+	"bytes"
+	"errors"
 	"math"
 	"reflect"
 	"slices"
 	"testing"
 	"time"
+
+	"go.yaml.in/yaml/v3"
 
 	"github.com/bluegreen-go/bluegreen/internal/report/outcome"
 	"github.com/bluegreen-go/bluegreen/internal/test/fleetsim"
@@ -92,23 +96,35 @@ func TestHarmNamesTheCalledServiceUnlessItIsExcused(t *testing.T) {
 	}
 }
 
-// In each row, a filter of order refuses a part of the calls. An earlier SDK does not count these calls.
+// storedWithout returns a sample as a runner reads it from a record whose levels lack some marks.
+func storedWithout(t *testing.T, s Sample, marks ...string) (read Sample) {
+	t.Helper()
+	text, err := yaml.Marshal(s)
+	for _, mark := range marks {
+		text = bytes.ReplaceAll(text, []byte("  "+mark+": true\n"), nil)
+	}
+	if err := errors.Join(err, yaml.Unmarshal(text, &read)); err != nil {
+		t.Fatal(err)
+	}
+	return read
+}
+
+// In each row, a filter of order refuses a part of the calls. A baseline that was stored before 0.9.0 may lack these calls.
 func TestRefusalsOfFiltersAreHarm(t *testing.T) {
 	for name, c := range map[string]struct {
 		before, after    float64
 		hasEarlierSample bool
 		isHarm           bool
 	}{
-		"new refusals":                {0, 0.4, false, true},
-		"usual refusals":              {0.4, 0.4, false, false},
-		"the release updates the SDK": {0, 0.4, true, false},
+		"new refusals":            {0, 0.4, false, true},
+		"usual refusals":          {0.4, 0.4, false, false},
+		"the baseline lacks them": {0, 0.4, true, false},
 	} {
 		s := newShop(1)
-		serve := func(refuses float64, isEarlierSDK bool) {
+		serve := func(refuses float64) {
 			for range 25 {
 				s.SimulateSecond(100, func(color sdk.Color, seed uint32) {
 					order := s.RandomProcess("order", color)
-					order.LacksOuter = isEarlierSDK
 					if s.Rand.Float64() < refuses {
 						order.Count(outcome.Call.Outer(), "Place", color, seed, true, 0)
 					} else {
@@ -117,9 +133,12 @@ func TestRefusalsOfFiltersAreHarm(t *testing.T) {
 				})
 			}
 		}
-		serve(c.before, c.hasEarlierSample)
+		serve(c.before)
 		sample := s.counts().Sample(time.Time{}, sdk.Green)
-		serve(c.after, false)
+		if c.hasEarlierSample {
+			sample = storedWithout(t, sample, "outer", "delivery")
+		}
+		serve(c.after)
 		if h := s.counts().Compare(sdk.Green, sample, nil); (h != nil) != c.isHarm {
 			t.Errorf("%s: got %v, want harm: %t", name, h, c.isHarm)
 		}

@@ -55,8 +55,8 @@ func (c Counts) Contrast(color sdk.Color, after, publishedAt time.Time, subjects
 
 // countSharedSlots counts the bad requests of both colours, in the slots in which both have had requests.
 func (s *series) countSharedSlots(color sdk.Color, first outcome.Slot, limit time.Duration) (ownSum, otherSum stats.Counts) {
-	others := s.bySlot(color.Other(), s.counting())
-	for slot, counts := range s.bySlot(color, s.counting()) {
+	others := s.bySlot(color.Other(), fullCounting)
+	for slot, counts := range s.bySlot(color, fullCounting) {
 		own := countBad(counts, limit)
 		other := countBad(others[slot], limit)
 		if slot >= first && min(own.Total, other.Total) > 0 {

@@ -57,14 +57,12 @@ type Counts struct {
 
 type series struct {
 	all          slotCounts
-	withoutOuter slotCounts // the requests that all versions count, see [outcome.Kind.Outer]
-	lacksOuter   bool       // a process has an earlier SDK, so all is incomplete
+	withoutOuter slotCounts // for a stored level without [Level.HasOuter]
 	// These have no requests, and only change the failures above: by cut answers and retracted cancellations, and
 	// by the cancellations that count against the service.
 	corrections, canceled slotCounts
 	excuses               slotCounts // cancelled calls that may explain the failures, see [Counts.ExcuseCancellations]
 	left                  slotCounts // of whole requests
-	lacksDelivery         bool       // a process has an earlier SDK, so the last four are incomplete
 	rate                  float64    // requests a second on both colours
 
 	byOperation sdk.PerColor[map[string]timing]
@@ -89,10 +87,8 @@ type counting struct {
 	excusesCanceled       bool // the plan intends cancelled calls
 }
 
-// counting returns what all present processes count.
-func (s *series) counting() counting {
-	return counting{hasOuter: !s.lacksOuter, hasDelivery: !s.lacksDelivery}
-}
+// fullCounting has the results that all supported versions count.
+var fullCounting = counting{hasOuter: true, hasDelivery: true}
 
 // bySlot returns the requests of a colour. The caller must not change them.
 func (s *series) bySlot(color sdk.Color, c counting) map[outcome.Slot]outcome.Counts {
@@ -163,7 +159,7 @@ func Sum(ch *sdk.Channel, table counts.Table, now time.Time) Counts {
 			traffic[service] += p.Traffic
 			c.reportedTraffic = max(c.reportedTraffic, traffic[service])
 		}
-		h, _ := p.History() // earlier versions have none
+		h, _ := p.History()
 		for _, s := range h.Streams {
 			if len(s.Intervals) > 0 {
 				c.firstSlot = min(c.firstSlot, s.Intervals[0].From)
@@ -216,8 +212,6 @@ func (c *Counts) addProcess(ch *sdk.Channel, id *sdk.Identity, h *outcome.Histor
 						s.queues.addCalls(id.Color, outcome.InAnyGroup(stream.Name), float64(in.Ended)/seconds)
 					}
 				}
-				s.lacksOuter = s.lacksOuter || !h.CountsOuter
-				s.lacksDelivery = s.lacksDelivery || !h.CountsDelivery
 				s.add(kind, sdk.Color(stream.Color), in)
 			}
 		}

@@ -47,7 +47,7 @@ func slowLimit(usual time.Duration, t plan.Tolerance) time.Duration {
 
 // addOperations adds the totals of a process to the subjects that have requests.
 func (c *Counts) addOperations(ch *sdk.Channel, p *counts.Process) {
-	totals, _ := p.Totals() // earlier versions have none
+	totals, _ := p.Totals()
 	for i := range totals.Operations {
 		o := &totals.Operations[i]
 		own := timing{o.Sum(outcome.Timed), o.Sum(outcome.BinSum)}

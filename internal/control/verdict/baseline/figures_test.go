@@ -99,8 +99,8 @@ func TestThresholdsOfQueues(t *testing.T) {
 		"a standing backlog grows":             {backlog, lag(40, 8), 8, "lasting 30/150 15s"},
 		"the usual wait":                       {backlog, delay{BehindFor: 15, Wait: 10, Offered: 40, Shortfall: 8}, 1, "none"},
 		"a slightly longer wait":               {backlog, delay{BehindFor: 15, Wait: 14, Growth: 5, Offered: 40, Shortfall: 8}, 1, "possible 30/150 15s"},
-		"an earlier SDK":                       {Topic{Rate: 10}, lag(0, 2), 8, "lasting 30/150 15s"},
-		"an earlier SDK with a backlog":        {Topic{Rate: 10, Wait: backlog.Wait}, lag(0, 2), 8, "none"},
+		"unknown offsets":                      {Topic{Rate: 10}, lag(0, 2), 8, "lasting 30/150 15s"},
+		"unknown offsets and a backlog":        {Topic{Rate: 10, Wait: backlog.Wait}, lag(0, 2), 8, "none"},
 	} {
 		c := exactCounts(payments, nil, nil)
 		q := c.series[payments].queues

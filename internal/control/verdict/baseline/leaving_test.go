@@ -35,24 +35,24 @@ func (s *shop) serveImpatient(seconds int, part float64, isGRPC, isBlamed bool) 
 func TestCanceledCallsAreHarmOnlyIfTheBaselineHasCountedThemAlike(t *testing.T) {
 	for name, c := range map[string]struct {
 		before                                 float64
-		isGRPC, isHedge, hadEarlierSDK, isHarm bool
+		isGRPC, isHedge, lacksDelivery, isHarm bool
 		expect                                 []string
 	}{
-		"calls hang":                {isHarm: true},
-		"calls hang behind gRPC":    {isGRPC: true, isHarm: true},
-		"more hedges":               {isHedge: true},
-		"a declared longer poll":    {expect: []string{"order Canceled"}},
-		"clients as impatient":      {before: 0.3, isGRPC: true},
-		"the update of the SDK":     {before: 0.3, isGRPC: true, hadEarlierSDK: true},
-		"the update with HTTP":      {before: 0.3, hadEarlierSDK: true},
-		"calls hang in that update": {hadEarlierSDK: true, isHarm: true},
+		"calls hang":             {isHarm: true},
+		"calls hang behind gRPC": {isGRPC: true, isHarm: true},
+		"more hedges":            {isHedge: true},
+		"a declared longer poll": {expect: []string{"order Canceled"}},
+		"clients as impatient":   {before: 0.3, isGRPC: true},
+		// A baseline that was stored before 0.9.0 has the cancelled calls of HTTP as failures, and those of gRPC as successes.
+		"an old baseline of gRPC": {isGRPC: true, lacksDelivery: true},
+		"an old baseline of HTTP": {lacksDelivery: true, isHarm: true},
 	} {
 		s := newShop(1)
-		gateway := s.RandomProcess("gateway", sdk.Neutral)
-		gateway.LacksDelivery = c.hadEarlierSDK
 		s.serveImpatient(25, c.before, c.isGRPC, true)
 		usual := s.counts().Sample(time.Time{}, sdk.Green)
-		gateway.LacksDelivery = false
+		if c.lacksDelivery {
+			usual = storedWithout(t, usual, "delivery")
+		}
 		s.serveImpatient(40, 0.3, c.isGRPC, !c.isHedge)
 		if h := s.counts().Compare(sdk.Green, usual, &plan.Health{Expect: c.expect}); (h != nil) != c.isHarm {
 			t.Errorf("%s: got %v, want harm: %t", name, h, c.isHarm)

@@ -51,7 +51,7 @@ type queues struct {
 	rates     map[string]float64 // handler calls a second on both colours
 	delays    map[sdk.Color]map[string]progress.Topic
 	isHandled map[coloredTopic]bool // a process of the colour has finished a call lately
-	isPartial bool                  // a consumer has an earlier SDK
+	isPartial bool                  // a consumer's progress cannot be read
 }
 
 type coloredTopic struct {
@@ -81,7 +81,7 @@ func (c *Counts) addProgress(r *sdk.Report) {
 	}
 	q, color := &c.seriesOf(Subject{r.Identity.Service, messages}).queues, r.Identity.Color
 	sections, err := sdk.ReadSections[progress.Report](r, progress.Section)
-	if err != nil || !slices.Contains(r.Caps, progress.Section) {
+	if err != nil {
 		q.isPartial = true
 	}
 	for _, section := range sections {
@@ -237,7 +237,7 @@ func (q *queues) loadOf(name string, usual Topic) (offered, done float64, isKnow
 	case usual.Offered > 0 && both.Offered > 0:
 		return both.Offered / usual.Offered, max(0, both.Offered-shortfall) / usual.Offered, true
 	}
-	// An earlier SDK does not ask the broker. Its usual calls equal the offered messages only if it had no backlog.
+	// The consumer cannot read its offsets. Its usual calls equal the offered messages only if it had no backlog.
 	return (q.rates[name] + shortfall) / usual.Rate, q.rates[name] / usual.Rate, usual.Wait < suspiciousLag
 }
 

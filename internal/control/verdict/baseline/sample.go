@@ -30,14 +30,14 @@ type Level struct {
 	WorseHalf float64 `yaml:"worseHalf,omitempty"`
 	// Operations is empty in the levels of earlier versions. Any mix of operations then counts.
 	Operations Durations `yaml:"operations,omitempty"`
-	// HasOuter means that the level includes late answers and the requests that middleware has ended. Earlier
-	// versions of the SDK do not count them. Only such a level is compared with these requests.
+	// HasOuter means that the level includes late answers and the requests that middleware has ended. Only such
+	// a level is compared with these requests. A level that was stored before 0.9.0 may lack them.
 	HasOuter bool `yaml:"outer,omitempty"`
 	// HasDelivery is like HasOuter for cut answers, cancelled calls and Left.
 	HasDelivery bool `yaml:"delivery,omitempty"`
 	// Left is the part of Ended whose clients have left before the answer. Only whole requests have it.
 	Left int64 `yaml:"left,omitempty"`
-	// Topics belongs to a level of messages. It is nil if a process has an earlier SDK, which reports no progress.
+	// Topics belongs to a level of messages. It is nil if the progress of a consumer is unknown.
 	Topics Topics `yaml:"topics,omitempty"`
 	// Jobs belongs to a level of runs, which has no other figures.
 	Jobs Jobs `yaml:"jobs,omitempty"`
@@ -60,15 +60,15 @@ func (c Counts) Sample(after time.Time, colors ...sdk.Color) (all Sample) {
 		var sum outcome.Counts
 		var left int64
 		for _, color := range colors {
-			for slot, counts := range s.bySlot(color, s.counting()) {
+			for slot, counts := range s.bySlot(color, fullCounting) {
 				if slot.Time().After(after) {
 					sum.Add(counts)
 					left += s.left[color][slot].Ended
 				}
 			}
 		}
-		l := Level{Subject: subject, Ended: sum.Ended, Failed: sum.Failed, Rate: math.Round(10*s.rate) / 10, HasOuter: !s.lacksOuter}
-		l.HasDelivery, l.Left = !s.lacksDelivery, left
+		l := Level{Subject: subject, Ended: sum.Ended, Failed: sum.Failed, Rate: math.Round(10*s.rate) / 10, Left: left}
+		l.HasOuter, l.HasDelivery = true, true
 		l.RecentRate = c.recentRate(s)
 		if subject.Of == requests && sum.Latencies.Total() >= minRequests { // the mix of messages changes too much
 			l.P50, l.P90 = sum.Latencies.Percentile(50), sum.Latencies.Percentile(90)

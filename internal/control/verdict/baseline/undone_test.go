@@ -12,7 +12,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// consume lets a process of payment handle messages for 45 s, and report a delay. Without one, it has an earlier SDK.
+// consume lets a process of payment handle messages for 45 s, and report a delay. Without one, its progress is malformed.
 func (s *shop) consume(rate float64, delay *progress.Topic) Counts {
 	p := s.ProcessesOf("payment", sdk.Green)[0]
 	for range 45 {
@@ -20,13 +20,14 @@ func (s *shop) consume(rate float64, delay *progress.Topic) Counts {
 	}
 	reports := s.Reports()
 	r := &reports[slices.Index(s.Processes, p)]
-	if r.Caps = []string{sdk.KindMQ}; delay != nil {
+	text := []byte("?")
+	if delay != nil {
 		if delay.Name == "" {
 			delay.Name = "pay orders"
 		}
-		text, _ := json.Marshal(progress.Report{Topics: []progress.Topic{*delay}})
-		r.Caps, r.Sections = append(r.Caps, progress.Section), map[string][]json.RawMessage{progress.Section: {text}}
+		text, _ = json.Marshal(progress.Report{Topics: []progress.Topic{*delay}})
 	}
+	r.Caps, r.Sections = []string{sdk.KindMQ, progress.Section}, map[string][]json.RawMessage{progress.Section: {text}}
 	return Read(s.Channel, reports, s.Now)
 }
 
@@ -50,7 +51,7 @@ func TestQueuesAreJudgedByTheirProgress(t *testing.T) {
 		"an idle topic":           {&delay{}, &delay{}, 0, "none"},
 		"a short stall":           {&delay{}, &delay{Stalled: 1, StalledFor: 8}, 0, "possible"},
 		"a stall":                 {&delay{}, &delay{Stalled: 1, StalledFor: 20}, 0, "lasting"},
-		"an earlier SDK":          {nil, &delay{Stalled: 1, StalledFor: 20}, 0, "none"},
+		"unknown progress":        {nil, &delay{Stalled: 1, StalledFor: 20}, 0, "none"},
 		"usual pauses":            {&delay{Pause: 25}, &delay{Stalled: 1, StalledFor: 20}, 28, "none"},
 		"blocked before":          {&delay{Stalled: 1}, &delay{Stalled: 1, StalledFor: 90, NewestStall: 90}, 28, "none"},
 		"one more is blocked":     {&delay{Stalled: 1}, &delay{Stalled: 2, StalledFor: 90, NewestStall: 20}, 20, "lasting"},

@@ -116,7 +116,7 @@ const usualFailureRate = 0.01
 
 // comparesCauses reports whether each cause of an operation's failures gets a test of its own.
 func (t *serviceTests) comparesCauses(o *aggregate.Operation) bool {
-	return t.IsInChannel && !t.LacksOuter && aggregate.CountFailures(&o.Old).Step().Rate() >= usualFailureRate
+	return t.IsInChannel && aggregate.CountFailures(&o.Old).Step().Rate() >= usualFailureRate
 }
 
 var measureByVanishedMark = map[outcome.MarkKind]string{outcome.Called: Calls, outcome.Sent: Sends, outcome.Reported: Reports}
