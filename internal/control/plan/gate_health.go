@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/bluegreen-go/bluegreen/internal/report/outcome"
 )
 
 // Defaults of the gate with [Health].
@@ -71,6 +73,17 @@ func (h *Health) ToleranceOf(service string) Tolerance {
 		}
 	}
 	return t
+}
+
+// ExpectsLeaving reports whether [Health.Expect] declares that the clients or the callers of a service stop waiting
+// more often. Either kind of leaving covers both, in the named service and in its callers. callees has the services
+// that the service calls, also through others. h may be nil.
+func (h *Health) ExpectsLeaving(service string, callees map[string]bool) bool {
+	return h != nil && slices.ContainsFunc(h.Expect, func(name string) bool {
+		declared, difference, _ := strings.Cut(name, " ")
+		isLeaving := difference == outcome.Leaving || difference == outcome.Cancellation
+		return isLeaving && (declared == service || callees[declared])
+	})
 }
 
 func (h *Health) validate(v *validationErrors, field string) {

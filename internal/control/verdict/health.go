@@ -88,10 +88,7 @@ func (t *Trial) runTests(fleet *aggregate.Fleet, references reference.Chooser) c
 }
 
 func (t *Trial) explainSignals(fleet *aggregate.Fleet, tests *compare.Result) []compare.Signal {
-	x := explain.Explainer{Fleet: fleet, Series: tests.Series, Accepted: t.Accepted}
-	if t.Settings != nil {
-		x.Expected = t.Settings.Expect
-	}
+	x := explain.Explainer{Fleet: fleet, Series: tests.Series, Settings: t.Settings, Accepted: t.Accepted}
 	signals := slices.Clone(tests.Signals) // the states of the services need the original names
 	x.Explain(signals)
 	return signals

@@ -65,7 +65,7 @@ func (c Counts) Compare(color sdk.Color, with Sample, settings *plan.Health) *Ha
 		}
 		t, h := Loosen(settings.ToleranceOf(usual.Service)), Harm{Usual: usual, Color: color, Rate: s.rate}
 		counted := usual.counting()
-		counted.excusesCanceled = c.intendsLeaving(settings, usual.Service)
+		counted.excusesCanceled = settings.ExpectsLeaving(usual.Service, c.calls.Callees(usual.Service))
 		bySlot := s.bySlot(color, counted)
 		found = append(found, h.find(bySlot, toleratedFailures(usual, t)))
 		found = append(found, s.queues.findDelays(h, c.now)...)

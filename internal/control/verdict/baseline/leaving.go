@@ -3,11 +3,9 @@ package baseline
 import (
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/bluegreen-go/bluegreen/internal/control/plan"
 	"github.com/bluegreen-go/bluegreen/internal/message"
-	"github.com/bluegreen-go/bluegreen/internal/report/outcome"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -34,15 +32,6 @@ func (l Level) DescribeLeft(usual Level) message.Message {
 // counted them.
 func (l Level) LosesMoreClientsThan(usual Level) bool {
 	return usual.HasDelivery && Level{Ended: l.Ended, Failed: l.Left}.FailsMoreThan(Level{Ended: usual.Ended, Failed: usual.Left})
-}
-
-// intendsLeaving reports whether the plan declares that callers leave a service, or one that it calls. settings may be nil.
-func (c Counts) intendsLeaving(settings *plan.Health, service string) bool {
-	return settings != nil && slices.ContainsFunc(settings.Expect, func(name string) bool {
-		declared, difference, _ := strings.Cut(name, " ")
-		isLeaving := difference == outcome.Leaving || difference == outcome.Cancellation
-		return isLeaving && (declared == service || c.calls.Callees(service)[declared])
-	})
 }
 
 // ExcuseCancellations returns the counts without the cancelled calls to unchanged services that call no changed one.

@@ -9,17 +9,19 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/bluegreen-go/bluegreen/internal/control/plan"
 	"github.com/bluegreen-go/bluegreen/internal/control/verdict/aggregate"
 	"github.com/bluegreen-go/bluegreen/internal/control/verdict/compare"
-	"github.com/bluegreen-go/bluegreen/internal/report/outcome"
 )
 
 // Explainer explains the signals of one verdict.
 type Explainer struct {
 	Fleet  *aggregate.Fleet
 	Series map[string][]*compare.Series
-	// The names of the differences that the plan expects, and of those that an operator has accepted.
-	Expected, Accepted []string
+	// Settings are those of the plan; nil: the defaults.
+	Settings *plan.Health
+	// Accepted has the names of the differences that an operator has accepted.
+	Accepted []string
 }
 
 // outliers are hosts or users with more bad requests than the others. The zero value means that none stand out.
@@ -70,7 +72,7 @@ func (x *Explainer) findOutliers(s *compare.Signal) outliers {
 }
 
 func (x *Explainer) consentTo(s *compare.Signal) compare.Consent {
-	isExpected := slices.ContainsFunc(x.Expected, func(name string) bool { return x.covers(name, s) })
+	isExpected := x.isExpected(s)
 	needsTolerance := s.Measure == "" || s.Measure == compare.Duration // nothing else excuses proven failures and slowness
 	switch {
 	case isExpected && !needsTolerance:
@@ -81,15 +83,23 @@ func (x *Explainer) consentTo(s *compare.Signal) compare.Consent {
 	return compare.Undeclared
 }
 
-// covers reports whether a name in the plan declares a signal. A declared answer also covers the sum of the service's
-// operations, and the callers that pass it on. Either kind of leaving covers both, in the service and its callers.
-func (x *Explainer) covers(name string, s *compare.Signal) bool {
-	switch service, difference, _ := strings.Cut(name, " "); {
-	case name == s.Name:
+// isExpected reports whether the plan declares a signal.
+func (x *Explainer) isExpected(s *compare.Signal) bool {
+	switch {
+	case x.Settings == nil:
+		return false
+	case slices.Contains(x.Settings.Expect, s.Name):
 		return true
 	case s.IsLeaving():
-		isLeaving := difference == outcome.Leaving || difference == outcome.Cancellation
-		return isLeaving && (service == s.Service || x.Fleet.Calls(s.Service, service))
+		return x.Settings.ExpectsLeaving(s.Service, x.Fleet.Service(s.Service).Callees)
+	}
+	return slices.ContainsFunc(x.Settings.Expect, func(name string) bool { return x.covers(name, s) })
+}
+
+// covers reports whether a name in the plan declares a signal that has another name. A declared answer also covers the
+// sum of the service's operations, and the callers that pass it on.
+func (x *Explainer) covers(name string, s *compare.Signal) bool {
+	switch service, _, _ := strings.Cut(name, " "); {
 	case name == s.Service+" "+s.Operation+" "+s.Subject():
 		return true
 	case s.Result == "" || !strings.HasSuffix(name, " "+s.Subject()):
