@@ -11,6 +11,9 @@ var concatenationFormat = Declare("concatenation", "%s%s")
 // Concat returns the messages as one, without a separator.
 func Concat(messages ...Message) Message { return joinMessages(concatenationFormat, messages) }
 
+// coded is a value, often an error, that has its text as a message.
+type coded interface{ Message() Message }
+
 // messageError is an error whose text is a message.
 type messageError struct {
 	text  Message
@@ -23,6 +26,15 @@ func (e *messageError) Message() Message { return e.text }
 
 // Error returns an error with the text of a message. It wraps cause, which may be nil.
 func Error(text Message, cause error) error { return &messageError{text, cause} }
+
+// sentinelError is an error with a fixed text.
+type sentinelError Format
+
+func (e *sentinelError) Error() string    { return e.English }
+func (e *sentinelError) Message() Message { return Message{code: e.Code, text: e.English} }
+
+// DeclareError is like [errors.New] for an error with a code. See [Declare] for the arguments.
+func DeclareError(code, english string) error { return &sentinelError{code, english} }
 
 // formatError is an error that creates its message only on demand, because most errors are never translated.
 type formatError struct {
@@ -46,8 +58,10 @@ func (e *formatError) Unwrap() error {
 }
 
 func (e *formatError) Message() Message {
-	printable := Format{e.format.Code, strings.ReplaceAll(e.format.English, "%w", "%v")}
-	return printable.New(e.args...).OrText(e.Error()) // an argument may have changed
+	if m := e.format.New(e.args...); m.text == e.Error() {
+		return m
+	}
+	return Text(e.Error()) // an argument has changed
 }
 
 // OfError returns the text of an error as a message. The parts that come from an error with the method Message keep
@@ -57,8 +71,8 @@ func OfError(err error) Message {
 	rest := err.Error()
 	var visit func(error)
 	visit = func(err error) {
-		if coded, isCoded := err.(interface{ Message() Message }); isCoded {
-			m := coded.Message()
+		if c, isCoded := err.(coded); isCoded {
+			m := c.Message()
 			if before, after, isPart := strings.Cut(rest, m.String()); isPart {
 				parts, rest = append(parts, Text(before), m), after
 				return

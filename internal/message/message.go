@@ -6,14 +6,11 @@
 //	var tooFew = Declare("blocker.too-few", "%d of %d processes")
 //
 //	m := tooFew.New(1, 2)
+//
+// Services link this package. It imports only the standard library, has no translations, and does no work at the start.
 package message
 
-import (
-	"encoding/json"
-	"fmt"
-
-	"github.com/bluegreen-go/bluegreen/sdk"
-)
+import "fmt"
 
 // Message is a text for operators. It is immutable, and messages with the same content are equal
 // under ==. The zero Message is the empty text.
@@ -44,12 +41,6 @@ func (m Message) OrText(text string) Message {
 	return m
 }
 
-// Args returns the arguments. An argument that was not a Message is returned as its [Text].
-func (m Message) Args() (args []Message) {
-	_ = json.Unmarshal([]byte(m.args), &args) // fails only if there are no arguments
-	return args
-}
-
 // Translate returns the text in another language. formats maps codes to formats for [fmt.Sprintf],
 // which get every argument as a translated string: they use only %s and %[n]s. If formats lacks the
 // code, Translate returns the English text and false.
@@ -66,14 +57,6 @@ func (m Message) Translate(formats map[string]string) (text string, ok bool) {
 	return fmt.Sprintf(format, args...), true
 }
 
-func encodeArgs(args []Message) string {
-	if len(args) == 0 {
-		return ""
-	}
-	data, _ := json.Marshal(codedAll(args)) // a Message consists of strings, which always encode
-	return string(data)
-}
-
 var (
 	blueFormat      = Declare("blue", "blue")
 	greenFormat     = Declare("green", "green")
@@ -81,15 +64,15 @@ var (
 	commaFormat     = Declare("enumeration", "%s, %s")
 )
 
-// Color returns the name of a colour as a message.
-func Color(c sdk.Color) Message {
-	switch c {
-	case sdk.Blue:
+// Color returns the name of a colour as a message. color is an sdk.Color, which this package cannot import.
+func Color(color fmt.Stringer) Message {
+	switch name := color.String(); name {
+	case blueFormat.English:
 		return blueFormat.New()
-	case sdk.Green:
+	case greenFormat.English:
 		return greenFormat.New()
 	default:
-		return Text(c.String())
+		return Text(name)
 	}
 }
 

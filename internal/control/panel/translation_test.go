@@ -18,6 +18,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/status"
 	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/test/memnet"
+	"github.com/bluegreen-go/bluegreen/internal/test/messagetest"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -52,9 +53,9 @@ func TestBlockersAreTranslated(t *testing.T) {
 	})
 }
 
-// This package links all packages whose messages the panel shows.
+// The declarations come from the sources of all modules.
 func TestEveryMessageCodeHasTranslationWithItsArguments(t *testing.T) {
-	declared := message.Declared()
+	declared := messagetest.Declared(t)
 	if len(declared) < 100 {
 		t.Fatalf("got only %d declared messages", len(declared))
 	}
@@ -67,7 +68,7 @@ func TestEveryMessageCodeHasTranslationWithItsArguments(t *testing.T) {
 		for _, f := range declared {
 			format, ok := unused[f.Code]
 			if delete(unused, f.Code); !ok {
-				t.Errorf("messages.%s.json lacks %q (%q), or the code is declared twice", lang, f.Code, f.English)
+				t.Errorf("messages.%s.json lacks %q (%q)", lang, f.Code, f.English)
 				continue
 			}
 			args := make([]any, f.NumArgs())
@@ -106,7 +107,7 @@ func TestPreviewLogAndWaitsAreTranslated(t *testing.T) {
 
 func TestChinesePagesHaveTheReasonInChinese(t *testing.T) {
 	withPanel(t, func(t *testing.T, e *testPanel, b *browser) {
-		formats := message.Declared()
+		formats := messagetest.Declared(t)
 		reason := formats[slices.IndexFunc(formats, func(f message.Format) bool { return f.Code == "response.outside" })].New()
 		event := response.Event{Kind: response.Asked, Cause: response.Outside, Reason: reason}
 		rec := e.beginRelease(nil)

@@ -4,14 +4,14 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/bluegreen-go/bluegreen/internal/message"
+	"github.com/bluegreen-go/bluegreen/internal/test/messagetest"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 // With an empty translation of each code, only the arguments of a text remain. None may be a sentence.
 func TestVerdictHasCodesForAllItsWords(t *testing.T) {
 	onlyArguments := map[string]string{}
-	for _, f := range message.Declared() {
+	for _, f := range messagetest.Declared(t) {
 		onlyArguments[f.Code] = strings.Repeat("%s", f.NumArgs())
 	}
 	measures := strings.Fields("answer outcome calls sends reports left canceled unfinished new unused untried duration unattended referred brake heap goroutines")

@@ -72,7 +72,7 @@ var rules = []message.Format{
 	message.Declare("rules.list-header", "got apiVersion %q and revision %d, want apiVersion %s and a revision above 0"),
 	message.Declare("rules.list-missing", "no such list"),
 	message.Declare("rules.list-expired", "list %s (owner %+v) expired at %+v"),
-	message.Declare("rules.list", "list %s: %v"),
+	message.AboutList,
 }
 
 // damage matches the errors for other stored documents: the history, the roster, the migration history and those of jobs.

@@ -105,14 +105,14 @@ var signIn = []message.Format{
 
 // prefixes matches the subjects with which errors begin.
 var prefixes = []message.Format{
-	message.Declare("prefix.channel", "channel %s: %v"),
-	message.Declare("prefix.release", "release of %s: %v"),
-	message.Declare("prefix.plan", "plan: %v"),
-	message.Declare("prefix.index", "index: %v"),
-	message.Declare("prefix.agents", "agents: %v"),
-	message.Declare("prefix.gate", "gate %s: %v"),
-	message.Declare("prefix.document", "document %s: %v"),
-	message.Declare("prefix.line", "line %d: %v"),
-	message.Declare("prefix.field", "%s: %v"),
+	message.AboutChannel,
+	message.AboutRelease,
+	message.AboutPlan,
+	message.AboutIndex,
+	message.AboutAgents,
+	message.AboutGate,
+	message.AboutDocument,
+	message.AboutLine,
+	message.About,
 	message.Declare("prefix.rest", ": %v"),
 }

@@ -15,15 +15,15 @@ import (
 )
 
 var (
-	notePatterns       = message.NewPatterns(notes)
-	statusPatterns     = message.NewPatterns(statuses)
-	differencePatterns = message.NewPatterns(differences)
-	routingPatterns    = message.NewPatterns(routing)
-	reasonPatterns     = message.NewPatterns(reasons)
-	jobPatterns        = message.NewPatterns(jobs)
-	errorPatterns      = message.NewPatterns(slices.Concat(
+	notePatterns       = NewPatterns(notes)
+	statusPatterns     = NewPatterns(statuses)
+	differencePatterns = NewPatterns(differences)
+	routingPatterns    = NewPatterns(routing)
+	reasonPatterns     = NewPatterns(reasons)
+	jobPatterns        = NewPatterns(jobs)
+	errorPatterns      = NewPatterns(slices.Concat(
 		problemLists, values, documents, obstacles, warnings, pods, signIn, differences, damage, rules, reports, carried, nacos, queries, brokers, prefixes))
-	subscriptionPatterns = message.NewPatterns(subscriptions)
+	subscriptionPatterns = NewPatterns(subscriptions)
 
 	// nextSubscriptionProblem matches a separator and the subject that follows it.
 	nextSubscriptionProblem = regexp.MustCompile(`; \S+(, group \S+| on \S+ \[\S+\])?: `)

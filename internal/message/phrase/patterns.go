@@ -1,4 +1,4 @@
-package message
+package phrase
 
 import (
 	"regexp"
@@ -7,6 +7,7 @@ import (
 	"sync"
 	"unicode"
 
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -14,7 +15,7 @@ import (
 type Patterns struct{ all []pattern }
 
 type pattern struct {
-	Format
+	message.Format
 	literal string                // the longest fixed part, which rules out most texts
 	regexp  func() *regexp.Regexp // compiled on first use
 }
@@ -26,7 +27,8 @@ var verbExpressions = map[string]string{
 	"%q":  `("(?:[^"\\]|\\.)*")`, // a quoted text
 	"%c":  `(blue|green)`,        // a colour, which is translated
 	"%v":  `(.*?)`,               // any text, which is recognised in turn
-	"%+v": `(.*?)`,               // any text, which stays as it is
+	"%w":  `(.*?)`,
+	"%+v": `(.*?)`, // any text, which stays as it is
 	"%%":  `%`,
 }
 
@@ -38,14 +40,14 @@ const (
 
 // NewPatterns returns the patterns for formats whose English has only the verbs of verbExpressions. The first format
 // that matches a whole line wins. A format without letters, such as "%s: %v", counts only if it contains a known text.
-func NewPatterns(formats []Format) *Patterns {
+func NewPatterns(formats []message.Format) *Patterns {
 	p := &Patterns{}
 	for _, f := range formats {
-		literals := verbPattern.Split(f.English, -1)
+		verbs, literals := f.Split()
 		longest := slices.MaxFunc(literals, func(a, b string) int { return len(a) - len(b) })
 		p.all = append(p.all, pattern{f, longest, sync.OnceValue(func() *regexp.Regexp {
 			var expression strings.Builder
-			for i, verb := range append(verbPattern.FindAllString(f.English, -1), "") {
+			for i, verb := range append(verbs, "") {
 				expression.WriteString(regexp.QuoteMeta(literals[i]) + verbExpressions[verb])
 			}
 			return regexp.MustCompile("^" + expression.String() + "$")
@@ -55,34 +57,34 @@ func NewPatterns(formats []Format) *Patterns {
 }
 
 // Recognize returns a message with the text. It has a code if a line of the text matches a pattern.
-func (p *Patterns) Recognize(text string) Message {
-	var parts []Message
+func (p *Patterns) Recognize(text string) message.Message {
+	var parts []message.Message
 	for line := range strings.Lines(text) {
 		content := strings.TrimPrefix(strings.TrimSuffix(line, "\n"), "  ") // the items of a list are indented
 		indent, end, _ := strings.Cut(line, content)
-		parts = append(parts, Text(indent), p.recognizeLine(content, 0), Text(end))
+		parts = append(parts, message.Text(indent), p.recognizeLine(content, 0), message.Text(end))
 	}
 	if !slices.ContainsFunc(parts, hasCode) {
-		return Text(text)
+		return message.Text(text)
 	}
-	return Concat(parts...)
+	return message.Concat(parts...)
 }
 
 // RecognizeIn is like [Patterns.Recognize] for each part of a message that has no code.
-func (p *Patterns) RecognizeIn(m Message) Message {
+func (p *Patterns) RecognizeIn(m message.Message) message.Message {
 	if !hasCode(m) {
-		return p.Recognize(m.text)
+		return p.Recognize(m.String())
 	}
 	args := m.Args()
 	for i := range args {
 		args[i] = p.RecognizeIn(args[i])
 	}
-	return Message{m.code, m.text, encodeArgs(args)}
+	return message.Format{Code: m.Code()}.With(m.String(), args)
 }
 
-func (p *Patterns) recognizeLine(line string, depth int) Message {
+func (p *Patterns) recognizeLine(line string, depth int) message.Message {
 	if depth > maxPatternDepth || len(line) > maxLineBytes {
-		return Text(line)
+		return message.Text(line)
 	}
 	for i := range p.all {
 		candidate := &p.all[i]
@@ -93,29 +95,30 @@ func (p *Patterns) recognizeLine(line string, depth int) Message {
 		if match == nil {
 			continue
 		}
-		args := p.recognizeArgs(candidate.verbs(), match[1:], depth)
+		verbs, _ := candidate.Split()
+		args := p.recognizeArgs(verbs, match[1:], depth)
 		if !strings.ContainsFunc(candidate.literal, unicode.IsLetter) && !slices.ContainsFunc(args, hasCode) {
 			break
 		}
-		return Message{candidate.Code, line, encodeArgs(args)}
+		return candidate.With(line, args)
 	}
-	return Text(line)
+	return message.Text(line)
 }
 
-func (p *Patterns) recognizeArgs(verbs, texts []string, depth int) []Message {
-	args := make([]Message, len(texts))
+func (p *Patterns) recognizeArgs(verbs, texts []string, depth int) []message.Message {
+	args := make([]message.Message, len(texts))
 	for i, text := range texts {
 		switch verbs[i] {
-		case "%v":
+		case "%v", "%w":
 			args[i] = p.recognizeLine(text, depth+1)
 		case "%c":
 			color, _ := sdk.ParseColor(text) // the expression matches only colours
-			args[i] = Color(color)
+			args[i] = message.Color(color)
 		default:
-			args[i] = Text(text)
+			args[i] = message.Text(text)
 		}
 	}
 	return args
 }
 
-func hasCode(m Message) bool { return m.code != "" }
+func hasCode(m message.Message) bool { return m.Code() != "" }
