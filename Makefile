@@ -95,7 +95,7 @@ race: ## The quick tests and the controller with the race detector; needs gcc or
 	$(GO) test $(RACE) $(ONE_THREAD) -short $$fake || failed=1; \
 	$(GO) test $(RACE) -short $$(echo "$$packages" | grep -vxF "$$fake") || failed=1; \
 	$(GO) test $(RACE) $(ONE_THREAD) -run TestNamedStories/good_code ./cmd/bluegreen/internal/stories || failed=1; \
-	$(GO) test -C controller $(RACE) $(ONE_THREAD) -count=1 ./api/... ./cmd/... ./internal/... || failed=1; \
+	$(GO) test -C controller $(RACE) $(ONE_THREAD) -count=1 ./cmd/... ./internal/... || failed=1; \
 	test -z "$$failed"
 
 processes: ## The tests that start programs or wait on the real clock, most with the race detector; IN=./rpc
@@ -185,9 +185,9 @@ vuln: ## Published advisories for the code of the module and the controller; nee
 	(cd controller && $(GO) run $(GOVULNCHECK) $(VULNFLAGS) ./...) || failed=1; \
 	test -z "$$failed"
 
-api: ## Changes that would break a Go program written against the last release; needs the Git history
+api: ## The documented Go names of the last release that are gone or changed; needs the Git history
 	$(GO) build -C tools -o $(CURDIR)/bin/ ./apicheck
-	tools/apicheck.sh $(RELEASED)
+	old=$$(mktemp -d) && trap 'rm -rf "$$old"' EXIT && git archive $(RELEASED) | tar -x -C "$$old" && bin/apicheck "$$old" . tools/apicheck/documented.txt
 
 screenshots: ## The pictures of the panel in the READMEs; needs Chromium, and the ports of bluegreen dev
 	$(GO) build -o bin/ ./cmd/bluegreen

@@ -1,6 +1,6 @@
-// Command apicheck prints what Go programs written against an old tree of a module lose in a new tree.
+// Command apicheck prints the documented Go names of an old tree of this module that a new tree has lost or changed.
 //
-//	apicheck OLD NEW PATTERN
+//	apicheck OLD NEW LIST
 //
 // A type may move to another package, also an internal one, if an alias keeps its old name. The usual tool,
 // apidiff, reports each such move as incompatible.
@@ -18,30 +18,54 @@ import (
 	"maps"
 	"os"
 	"os/exec"
+	"path"
 	"slices"
 	"strings"
 )
 
 func main() {
 	if len(os.Args) != 4 {
-		log.Fatal("usage: apicheck OLD NEW PATTERN")
+		log.Fatal("usage: apicheck OLD NEW LIST")
 	}
-	if lost := compare(load(os.Args[1], os.Args[3]), load(os.Args[2], os.Args[3])); len(lost) > 0 {
+	list, err := os.ReadFile(os.Args[3]) //nolint:gosec // the developer names the file
+	if err != nil {
+		log.Fatal("cannot read the list of names")
+	}
+	if lost := compare(load(os.Args[1]), load(os.Args[2]), parseList(modulePath, string(list))); len(lost) > 0 {
 		fmt.Fprintln(os.Stdout, strings.Join(lost, "\n"))
 		os.Exit(1)
 	}
 }
 
-// compare returns one line for each incompatible change.
-func compare(before, after map[string]*types.Package) []string {
+const modulePath = "github.com/bluegreen-go/bluegreen"
+
+// parseList returns the packages of a list such as documented.txt, and its names in the form "import/path.Type.Field".
+// The promise of a field or a method includes its type.
+func parseList(module, list string) map[string]bool {
+	promised := map[string]bool{}
+	for line := range strings.Lines(list) {
+		if words := strings.Fields(line); len(words) == 2 {
+			pkg := path.Join(module, words[0])
+			owner, _, _ := strings.Cut(words[1], ".")
+			promised[pkg], promised[pkg+"."+owner], promised[pkg+"."+words[1]] = true, true, true
+		}
+	}
+	return promised
+}
+
+// compare returns one line for each incompatible change of a promised name.
+func compare(before, after map[string]*types.Package, promised map[string]bool) []string {
 	c := comparison{old: before, new: after, became: map[*types.TypeName]types.Type{}}
 	c.run()
-	return c.lost
+	return slices.DeleteFunc(c.lost, func(line string) bool {
+		name, _, _ := strings.Cut(line, ": ")
+		return !promised[name]
+	})
 }
 
 // load returns the importable packages of the module in dir, by path.
-func load(dir, pattern string) map[string]*types.Package {
-	cmd := exec.Command("go", "list", "-export", "-deps", "-json=ImportPath,Name,Export,DepOnly", pattern) //nolint:gosec // the developer names the packages
+func load(dir string) map[string]*types.Package {
+	cmd := exec.Command("go", "list", "-export", "-deps", "-json=ImportPath,Name,Export,DepOnly", "./...")
 	cmd.Dir, cmd.Stderr = dir, os.Stderr
 	out, err := cmd.Output()
 	if err != nil {

@@ -18,13 +18,13 @@ func loadModule(t *testing.T, public, internal string) map[string]*types.Package
 			t.Fatal(err)
 		}
 	}
-	return load(dir, "./...")
+	return load(dir)
 }
 
 func TestCompareFollowsAliasesAndFindsBreakingChanges(t *testing.T) {
 	t.Setenv("GOWORK", "off")
 	const moved = `import "m/internal/i"; type T = i.T; func F(T) {}`
-	old := loadModule(t, "type T struct{ A int }; func F(T) {}", "")
+	old := loadModule(t, "type T struct{ A, Hidden int }; func F(T) {}; func Untaught() {}", "")
 	for name, tt := range map[string]struct{ public, internal, want string }{
 		"moved":             {moved, "type T struct{ A, B int }", ""},
 		"moved and changed": {moved, "type T struct{ A string }", "m.T.A: removed or changed"},
@@ -32,7 +32,7 @@ func TestCompareFollowsAliasesAndFindsBreakingChanges(t *testing.T) {
 		"removed":           {"type T struct{ A int }", "", "m.F: removed"},
 		"other parameter":   {"type T struct{ A int }; func F(*T) {}", "", "m.F: changed from func m.F(m.T) to func m.F(*m.T)"},
 	} {
-		if got := strings.Join(compare(old, loadModule(t, tt.public, tt.internal)), "\n"); got != tt.want {
+		if got := strings.Join(compare(old, loadModule(t, tt.public, tt.internal), parseList("m", "# a list of names\n. F\n. T.A\n")), "\n"); got != tt.want {
 			t.Errorf("%s: got %q, want %q", name, got, tt.want)
 		}
 	}

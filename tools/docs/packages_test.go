@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"os"
 	"path"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -14,60 +15,36 @@ import (
 
 const packagesPage = "docs/packages.md"
 
-// levelSentences has the sentence with which the second paragraph of a public package's comment begins.
-var levelSentences = map[string]string{
-	"stable": "This package is stable: it stays compatible, and still gets new features.",
-	"young":  "This package is young: it stays compatible and still gets new features, but is less proven than the stable ones.",
-	"frozen": "This package is frozen: it stays compatible and gets fixes, but no new features.",
-}
-
 var (
-	audiencePattern   = regexp.MustCompile(`^Package \w+ is for (services|adapters|tools)\b`)
-	packageRowPattern = regexp.MustCompile("(?m)^\\| \\[`[^`]+`\\]\\(\\.\\./([^)]*)\\) \\| (\\w+) \\| (\\w+) \\|")
+	audiencePattern      = regexp.MustCompile(`^Package \w+ is for (services|adapters|tools)\b`)
+	qualifiedNamePattern = regexp.MustCompile(`\b[a-z][a-z0-9]*\.[A-Z]\w*`)
+	packageRowPattern    = regexp.MustCompile("(?m)^\\| \\[`[^`]+`\\]\\(\\.\\./([^)]*)\\) \\| (\\w+) \\|")
 )
 
-// packageLabel says whom a package is for, and whether it still grows. A missing part is empty.
-type packageLabel struct{ audience, level string }
-
 func TestPackagesPageMatchesPackageComments(t *testing.T) {
-	rows := map[string]packageLabel{}
+	audiences := map[string]string{}
 	for _, m := range packageRowPattern.FindAllStringSubmatch(readDocumentsByPath(t)[packagesPage].text, -1) {
 		dir := path.Clean(m[1])
-		if _, isListed := rows[dir]; isListed {
+		if _, isListed := audiences[dir]; isListed {
 			t.Errorf("%s has two rows for %s", packagesPage, dir)
 		}
-		rows[dir] = packageLabel{m[2], m[3]}
+		audiences[dir] = m[2]
 	}
 	for dir, comment := range readPublicPackageComments(t) {
-		label := parsePackageLabel(comment)
-		switch row, isListed := rows[dir]; {
-		case label.audience == "":
+		m := audiencePattern.FindStringSubmatch(comment)
+		switch listed, isListed := audiences[dir]; {
+		case m == nil:
 			t.Errorf("%s: want a package comment that begins like %q", dir, audiencePattern)
-		case label.level == "":
-			t.Errorf("%s: begin the second paragraph of the package comment with one of %q", dir, levelSentences)
 		case !isListed:
 			t.Errorf("%s: add a row for %s", packagesPage, dir)
-		case row != label:
-			t.Errorf("%s: got %v for %s, want %v as in its comment", packagesPage, row, dir, label)
+		case listed != m[1]:
+			t.Errorf("%s: got %s for %s, want %s as in its comment", packagesPage, listed, dir, m[1])
 		}
-		delete(rows, dir)
+		delete(audiences, dir)
 	}
-	for dir := range rows {
+	for dir := range audiences {
 		t.Errorf("%s: remove the row for %s, which is no public package", packagesPage, dir)
 	}
-}
-
-func parsePackageLabel(comment string) (label packageLabel) {
-	if m := audiencePattern.FindStringSubmatch(comment); m != nil {
-		label.audience = m[1]
-	}
-	_, rest, _ := strings.Cut(comment, "\n\n")
-	for level, sentence := range levelSentences {
-		if strings.HasPrefix(strings.ReplaceAll(rest, "\n", " "), sentence) {
-			label.level = level
-		}
-	}
-	return label
 }
 
 // readPublicPackageComments returns the comments of the importable packages, by their folder.
@@ -95,13 +72,13 @@ func readPublicPackageComments(t *testing.T) map[string]string {
 	return comments
 }
 
-// mayHavePublicPackages reports whether a folder belongs to the main module or the controller's, and is not private.
-// The other modules have only tests, measurements and examples.
+// mayHavePublicPackages reports whether a folder belongs to the main module, and is not private.
+// The other modules have only the controller, tests, measurements and examples.
 func mayHavePublicPackages(dir string) bool {
 	switch dir {
-	case ".", "controller":
+	case ".":
 		return true
-	case "bin", "dist", "controller/e2e": // results of builds, and tests
+	case "bin", "dist": // results of builds
 		return false
 	}
 	name := path.Base(dir)
@@ -109,17 +86,46 @@ func mayHavePublicPackages(dir string) bool {
 	return err != nil && name[0] != '.' && !slices.Contains([]string{"internal", "testdata", "node_modules"}, name)
 }
 
-func TestPackageLabelStandsInTheFirstLines(t *testing.T) {
-	const first = "Package a is for tools: it counts.\n\n"
-	for comment, want := range map[string]packageLabel{
-		first + levelSentences["young"] + "\n":           {"tools", "young"},
-		first + levelSentences["frozen"] + "\nMore.\n":   {"tools", "frozen"},
-		first + "More.\n\n" + levelSentences["stable"]:   {"tools", ""},
-		first + "This package is young: it may break.\n": {"tools", ""},
-		"Package a counts.\n":                            {},
-	} {
-		if got := parsePackageLabel(comment); got != want {
-			t.Errorf("%q: got %v, want %v", comment, got, want)
+const promisedNamesFile = "tools/apicheck/documented.txt"
+
+// make api protects only the names of its list, so the list must have each name that the manual shows.
+func TestNamesInTheManualArePromised(t *testing.T) {
+	list, err := os.ReadFile(path.Join(repositoryRoot, promisedNamesFile))
+	if err != nil {
+		t.Fatal(err)
+	}
+	owners := map[string][]string{} // "sdk.Blue": the lines of the list that would promise it
+	for dir := range readPublicPackageComments(t) {
+		for _, name := range readExportedNames(t, dir) {
+			owners[name] = append(owners[name], "\n"+dir+" "+path.Ext(name)[1:]+"\n")
 		}
 	}
+	for page, doc := range readDocumentsByPath(t) {
+		if page != "README.md" && !strings.HasPrefix(page, "docs/") {
+			continue
+		}
+		for _, name := range qualifiedNamePattern.FindAllString(doc.text, -1) {
+			if lines := owners[name]; lines != nil && !slices.ContainsFunc(lines, func(line string) bool { return strings.Contains(string(list), line) }) {
+				t.Errorf("%s shows %s: add %q to %s", page, name, strings.TrimSpace(lines[0]), promisedNamesFile)
+			}
+		}
+	}
+}
+
+// readExportedNames returns the exported top-level names of a package, in the form "sdk.Blue".
+func readExportedNames(t *testing.T, dir string) (names []string) {
+	t.Helper()
+	paths, _ := filepath.Glob(path.Join(repositoryRoot, dir, "*.go")) // the pattern is valid
+	for _, name := range slices.DeleteFunc(paths, func(name string) bool { return strings.HasSuffix(name, "_test.go") }) {
+		file, err := parser.ParseFile(token.NewFileSet(), name, nil, 0)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for name := range file.Scope.Objects { //nolint:staticcheck // the names of one file need no types
+			if token.IsExported(name) {
+				names = append(names, file.Name.Name+"."+name)
+			}
+		}
+	}
+	return names
 }

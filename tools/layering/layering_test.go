@@ -15,15 +15,30 @@ var (
 	otelSDKModules     = []string{"go.opentelemetry.io/otel/sdk", "go.opentelemetry.io/otel/exporters"}
 )
 
+// servicePackages lists the public packages that are linked into services.
+var servicePackages = []string{"/", "/bgconfig", "/bggrpc", "/bghttp", "/bgotel", "/sdk", "/tracing", "/registry", "/rpc", "/mq", "/job", "/worker"}
+
+// routingPackages lists the internal parts of package registry.
+var routingPackages = []string{"/internal/registry/route", "/internal/registry/directory"}
+
+// operatorPackages lists the internal packages that only the operator's programs link.
+var operatorPackages = []string{"/internal/control", "/internal/crossings", "/internal/registry/guard", "/internal/job/elasticjob"}
+
+// upperInternals lists the internal packages that import public ones. Any package may link the others.
+var upperInternals = slices.Concat(routingPackages, operatorPackages, []string{"/internal/rocketmq/handover"})
+
 // productPackages lists the packages that are linked into services or into the operator's programs.
-var productPackages = []string{"/", "/bgconfig", "/bggrpc", "/bghttp", "/bgotel", "/sdk", "/tracing", "/registry", "/rpc", "/mq", "/job", "/worker", "/control"}
+var productPackages = slices.Concat(servicePackages, upperInternals, []string{"/control"})
 
 // coreSDKPackages lists the packages of sdk that work without a server.
-var coreSDKPackages = []string{"/sdk$", "/sdk/condition", "/sdk/health", "/sdk/line"}
+var coreSDKPackages = []string{"/sdk$", "/internal/rules/condition", "/sdk/health", "/sdk/line"}
 
-func controlInternals(names ...string) (paths []string) {
+// withRegistry lists what an adapter for calls may link.
+var withRegistry = append([]string{"/sdk", "/tracing", "/registry"}, routingPackages...)
+
+func engine(names ...string) (paths []string) {
 	for _, name := range names {
-		paths = append(paths, "/control/internal/"+name)
+		paths = append(paths, "/internal/control/"+name)
 	}
 	return paths
 }
@@ -33,7 +48,7 @@ type importRule struct {
 	name                    string
 	packages                []string // packages to which the rule applies
 	exemptPackages          []string // packages within packages to which the rule does not apply
-	allowedDeps             []string // if set: the only packages of this module that may be linked, in addition to the package itself and /internal
+	allowedDeps             []string // if set: the only packages of this module that may be linked, in addition to the package itself and the plain internal ones
 	forbiddenDeps           []string // packages and libraries that must not be linked
 	checksOnlyDirectImports bool     // forbiddenDeps applies only to direct imports
 	reason                  string
@@ -54,9 +69,9 @@ var importRules = []importRule{
 		violatingExample: pkg{path: "/sdk", deps: []string{"/tracing"}},
 	},
 	{
-		name: "sdk/condition knows nothing of ours", packages: []string{"/sdk/condition"}, allowedDeps: []string{},
+		name: "conditions know nothing of ours", packages: []string{"/internal/rules/condition"}, allowedDeps: []string{},
 		reason:           "sdk is made of it, and other rules may be",
-		violatingExample: pkg{path: "/sdk/condition", deps: []string{"/sdk"}},
+		violatingExample: pkg{path: "/internal/rules/condition", deps: []string{"/sdk"}},
 	},
 	{
 		name: "sdk/line knows sdk only", packages: []string{"/sdk/line"}, allowedDeps: []string{"/sdk"},
@@ -69,22 +84,22 @@ var importRules = []importRule{
 		violatingExample: pkg{path: "/sdk/nacos", deps: []string{"/sdk", "/registry"}},
 	},
 	{
-		name: "tracing knows sdk only", packages: []string{"/tracing"}, allowedDeps: []string{"/sdk"},
+		name: "tracing knows sdk only", packages: []string{"/tracing", "/internal/crossings"}, allowedDeps: []string{"/sdk"},
 		reason:           "decisions travel the same way whatever the middleware",
 		violatingExample: pkg{path: "/tracing", deps: []string{"/sdk", "/registry"}},
 	},
 	{
-		name: "registry never knows another adapter", packages: []string{"/registry"}, allowedDeps: []string{"/sdk", "/tracing"},
+		name: "registry never knows another adapter", packages: append([]string{"/registry", "/internal/registry/guard"}, routingPackages...), allowedDeps: []string{"/sdk", "/tracing"},
 		reason:           "adapters are chosen one by one",
 		violatingExample: pkg{path: "/registry", deps: []string{"/sdk", "/rpc"}},
 	},
 	{
-		name: "mq never knows another adapter", packages: []string{"/mq"}, allowedDeps: []string{"/sdk", "/tracing"},
+		name: "mq never knows another adapter", packages: []string{"/mq", "/internal/rocketmq/handover"}, allowedDeps: []string{"/sdk", "/tracing"},
 		reason:           "adapters are chosen one by one",
 		violatingExample: pkg{path: "/mq", deps: []string{"/sdk", "/registry"}},
 	},
 	{
-		name: "bghttp knows registry, and no other adapter", packages: []string{"/bghttp"}, allowedDeps: []string{"/sdk", "/tracing", "/registry"},
+		name: "bghttp knows registry, and no other adapter", packages: []string{"/bghttp"}, allowedDeps: withRegistry,
 		reason:           "adapters are chosen one by one",
 		violatingExample: pkg{path: "/bghttp", deps: []string{"/sdk", "/rpc"}},
 	},
@@ -99,7 +114,7 @@ var importRules = []importRule{
 		violatingExample: pkg{path: "/bgconfig", deps: []string{"/sdk", "/registry"}},
 	},
 	{
-		name: "job never knows another adapter", packages: []string{"/job"}, allowedDeps: []string{"/sdk", "/tracing"},
+		name: "job never knows another adapter", packages: []string{"/job", "/internal/job/elasticjob"}, allowedDeps: []string{"/sdk", "/tracing"},
 		reason:           "adapters are chosen one by one",
 		violatingExample: pkg{path: "/job/nacos", deps: []string{"/sdk", "/mq"}},
 	},
@@ -110,12 +125,12 @@ var importRules = []importRule{
 		violatingExample: pkg{path: "/worker", deps: []string{"/sdk", "/mq"}},
 	},
 	{
-		name: "rpc knows no adapter but registry", packages: []string{"/rpc"}, allowedDeps: []string{"/sdk", "/tracing", "/registry"},
+		name: "rpc knows no adapter but registry", packages: []string{"/rpc"}, allowedDeps: withRegistry,
 		reason:           "adapters are chosen one by one",
 		violatingExample: pkg{path: "/rpc", deps: []string{"/sdk", "/job"}},
 	},
 	{
-		name: "bggrpc knows no adapter but registry", packages: []string{"/bggrpc"}, allowedDeps: []string{"/sdk", "/tracing", "/registry"},
+		name: "bggrpc knows no adapter but registry", packages: []string{"/bggrpc"}, allowedDeps: withRegistry,
 		forbiddenDeps:    slices.Concat(dubboModules, rocketmqModules, zookeeperModules, otelSDKModules),
 		reason:           "a service with grpc-go links no other middleware",
 		violatingExample: pkg{path: "/bggrpc", deps: []string{"/sdk", "dubbo.apache.org/dubbo-go/v3/common"}},
@@ -126,97 +141,108 @@ var importRules = []importRule{
 		violatingExample: pkg{path: "/rpc/internal/workaround", deps: []string{"/rpc"}},
 	},
 	{
-		name: "control/batch knows nothing of ours", packages: []string{"/control/batch"}, allowedDeps: []string{},
+		name: "batches know nothing of ours", packages: []string{"/internal/control/plan/batch"}, allowedDeps: []string{},
 		reason:           "plans are written by it, and the store asks it",
-		violatingExample: pkg{path: "/control/batch", deps: []string{"/control/store"}},
+		violatingExample: pkg{path: "/internal/control/plan/batch", deps: []string{"/internal/control/store"}},
 	},
 	{
-		name: "documents know the fleet only", packages: []string{"/control/internal/documents"},
-		allowedDeps:      []string{"/sdk", "/control/internal/message", "/control/internal/fleet"},
+		name: "documents know the fleet only", packages: []string{"/internal/control/store/documents"},
+		allowedDeps:      []string{"/sdk", "/internal/control/fleet$"},
 		reason:           "each package of control may have documents of its own",
-		violatingExample: pkg{path: "/control/internal/documents", deps: []string{"/control/store"}},
+		violatingExample: pkg{path: "/internal/control/store/documents", deps: []string{"/internal/control/store"}},
 	},
 	{
-		name: "retests and statistics know no other package of control", packages: []string{"/control/internal/retest", "/control/internal/stats"}, allowedDeps: []string{"/sdk"},
+		name: "retests and statistics know no other package of control", packages: []string{"/internal/control/verdict/retest", "/internal/control/verdict/stats"}, allowedDeps: []string{"/sdk"},
 		reason:           "the verdict and the response share them",
-		violatingExample: pkg{path: "/control/internal/retest", deps: []string{"/control/gate"}},
+		violatingExample: pkg{path: "/internal/control/verdict/retest", deps: []string{"/internal/control/verdict"}},
 	},
 	{
-		name: "the response does no I/O", packages: controlInternals("monitor", "measure", "baseline"),
-		allowedDeps:      append(controlInternals("measure", "baseline", "counts", "response", "finding", "message", "ramp", "reporting", "retest", "stats", "fleet"), "/sdk", "/control/plan", "/control/batch"),
+		name: "the response does no I/O", packages: engine("response/monitor", "verdict/measure", "verdict/baseline"),
+		allowedDeps:      append(engine("verdict/measure", "verdict/baseline", "fleet/counts", "response$", "verdict/finding", "response/ramp", "fleet/reporting", "verdict/retest", "verdict/stats", "fleet$"), "/sdk", "/internal/control/plan$", "/internal/control/plan/batch"),
 		reason:           "the runner, the preview and the simulations of the verdict share it",
-		violatingExample: pkg{path: "/control/internal/monitor", deps: []string{"/control/store"}},
+		violatingExample: pkg{path: "/internal/control/response/monitor", deps: []string{"/internal/control/store"}},
 	},
 	{
-		name: "deciding links no measuring", packages: controlInternals("response", "finding"),
-		allowedDeps:      append(controlInternals("finding", "message", "ramp", "retest", "stats", "fleet"), "/sdk", "/control/plan", "/control/batch"),
+		name: "deciding links no measuring", packages: engine("response$", "verdict/finding"),
+		allowedDeps:      append(engine("verdict/finding", "response/ramp", "verdict/retest", "verdict/stats", "fleet$"), "/sdk", "/internal/control/plan$", "/internal/control/plan/batch"),
 		reason:           "it reads only findings, so that a new detector changes no decision rule",
-		violatingExample: pkg{path: "/control/internal/response", deps: []string{"/control/internal/baseline"}},
+		violatingExample: pkg{path: "/internal/control/response", deps: []string{"/internal/control/verdict/baseline"}},
 	},
 	{
-		name: "deciding reads no counts", packages: controlInternals("response", "finding"), checksOnlyDirectImports: true,
-		forbiddenDeps:    []string{"/internal/outcome", "/internal/progress", "/internal/inventory", "/control/internal/fleet"},
+		name: "deciding reads no counts", packages: engine("response$", "verdict/finding"), checksOnlyDirectImports: true,
+		forbiddenDeps:    []string{"/internal/report/outcome", "/internal/report/progress", "/internal/report/inventory", "/internal/control/fleet"},
 		reason:           "package measure turns the reports into findings",
-		violatingExample: pkg{path: "/control/internal/response", imports: []string{"/internal/outcome"}},
+		violatingExample: pkg{path: "/internal/control/response", imports: []string{"/internal/report/outcome"}},
 	},
 	{
-		name: "reporting and ramps know the fleet only", packages: []string{"/control/internal/reporting", "/control/internal/ramp"},
-		allowedDeps:      []string{"/sdk", "/control/internal/message", "/control/internal/fleet"},
+		name: "reporting and ramps know the fleet only", packages: []string{"/internal/control/fleet/reporting", "/internal/control/response/ramp"},
+		allowedDeps:      []string{"/sdk", "/internal/control/fleet$"},
 		reason:           "the store, the gates, the runner and the preview share them",
-		violatingExample: pkg{path: "/control/internal/reporting", deps: []string{"/control/store"}},
+		violatingExample: pkg{path: "/internal/control/fleet/reporting", deps: []string{"/internal/control/store"}},
 	},
 	{
-		name: "the counts know sdk only", packages: controlInternals("counts"), allowedDeps: []string{"/sdk"},
+		name: "the counts know sdk only", packages: engine("fleet/counts"), allowedDeps: []string{"/sdk"},
 		reason:           "the verdict, the baseline and the search for a cause all read them",
-		violatingExample: pkg{path: "/control/internal/counts", deps: []string{"/control/internal/baseline"}},
+		violatingExample: pkg{path: "/internal/control/fleet/counts", deps: []string{"/internal/control/verdict/baseline"}},
 	},
 	{
-		name: "the cause knows the counts and messages only", packages: controlInternals("cause"), allowedDeps: append(controlInternals("counts", "message"), "/sdk"),
+		name: "the cause knows the counts only", packages: engine("verdict/cause"), allowedDeps: append(engine("fleet/counts"), "/sdk"),
 		reason:           "it explains a stop from the reports, whatever has decided it",
-		violatingExample: pkg{path: "/control/internal/cause", deps: []string{"/control/gate"}},
+		violatingExample: pkg{path: "/internal/control/verdict/cause", deps: []string{"/internal/control/verdict"}},
 	},
 	{
-		name: "messages know sdk only", packages: []string{"/control/internal/message"}, allowedDeps: []string{"/sdk"},
-		reason:           "each package of control may declare messages",
-		violatingExample: pkg{path: "/control/internal/message", deps: []string{"/control/store"}},
+		name: "messages know nothing of ours", packages: []string{"/internal/message$"}, forbiddenDeps: []string{"/internal", "/sdk"},
+		reason:           "each package may declare messages",
+		violatingExample: pkg{path: "/internal/message", deps: []string{"/internal/control/store"}},
 	},
 	{
-		name: "the fleet knows sdk and messages only", packages: []string{"/control/internal/fleet"}, allowedDeps: []string{"/sdk", "/control/internal/message"},
+		name: "the fleet knows sdk only", packages: []string{"/internal/control/fleet$"}, allowedDeps: []string{"/sdk"},
 		reason:           "it checks process reports, whatever is done with the result",
-		violatingExample: pkg{path: "/control/internal/fleet", deps: []string{"/control/store"}},
+		violatingExample: pkg{path: "/internal/control/fleet", deps: []string{"/internal/control/store"}},
 	},
 	{
-		name: "the checks of the set-up reach no store", packages: controlInternals("setup"),
-		allowedDeps:      append(controlInternals("message", "fleet", "certificate", "coverage", "difference", "documents", "reporting", "ramp"), "/sdk", "/control/plan", "/control/batch"),
+		name: "the checks of the set-up reach no store", packages: engine("preflight$"),
+		allowedDeps:      append(engine("fleet$", "store/certificate", "preflight/coverage", "preflight/difference", "store/documents", "fleet/reporting", "response/ramp"), "/sdk", "/internal/control/plan$", "/internal/control/plan/batch"),
 		reason:           "a check is a function of a snapshot, so that lint, plan and each step get the same answer",
-		violatingExample: pkg{path: "/control/internal/setup", deps: []string{"/control/store"}},
+		violatingExample: pkg{path: "/internal/control/preflight", deps: []string{"/internal/control/store"}},
 	},
 	{
-		name: "the certificate knows the fleet only", packages: []string{"/control/internal/certificate"}, allowedDeps: []string{"/sdk", "/control/internal/message", "/control/internal/fleet"},
+		name: "the certificate knows the fleet only", packages: []string{"/internal/control/store/certificate"}, allowedDeps: []string{"/sdk", "/internal/control/fleet$"},
 		reason:           "its evidence is in the process reports",
-		violatingExample: pkg{path: "/control/internal/certificate", deps: []string{"/control/internal/fleet", "/control/store"}},
+		violatingExample: pkg{path: "/internal/control/store/certificate", deps: []string{"/internal/control/fleet", "/internal/control/store"}},
 	},
 	{
-		name: "the roster knows the fleet and documents only", packages: []string{"/control/internal/roster"},
-		allowedDeps:      []string{"/sdk", "/control/internal/message", "/control/internal/fleet", "/control/internal/documents"},
+		name: "the roster knows the fleet and documents only", packages: []string{"/internal/control/fleet/roster"},
+		allowedDeps:      []string{"/sdk", "/internal/control/fleet$", "/internal/control/store/documents"},
 		reason:           "it stores the fleet, whichever operation waits for it",
-		violatingExample: pkg{path: "/control/internal/roster", deps: []string{"/control/internal/certificate"}},
+		violatingExample: pkg{path: "/internal/control/fleet/roster", deps: []string{"/internal/control/store/certificate"}},
 	},
 	{
-		name: "internal imports no top-level package", packages: []string{"/internal"}, exemptPackages: []string{"/internal/test"}, allowedDeps: []string{},
+		name: "a plain internal package links only its kind", packages: []string{"/internal"}, exemptPackages: append([]string{"/internal/test"}, upperInternals...),
+		allowedDeps: []string{}, forbiddenDeps: upperInternals,
 		reason:           "every top-level package may import it, so an import in the other direction makes a cycle between folders",
-		violatingExample: pkg{path: "/internal/barrier", deps: []string{"/sdk"}},
+		violatingExample: pkg{path: "/internal/wait/barrier", deps: []string{"/sdk"}},
 	},
 	{
-		name: "routing links no middleware", packages: []string{"/registry/route"}, allowedDeps: []string{"/sdk", "/tracing"},
+		name: "routing links no middleware", packages: []string{"/internal/registry/route"}, allowedDeps: []string{"/sdk", "/tracing"},
 		forbiddenDeps:    slices.Concat(nacosClientModules, dubboModules, rocketmqModules, zookeeperModules, otelSDKModules),
 		reason:           "the adapters of all RPC frameworks and the simulation share it",
-		violatingExample: pkg{path: "/registry/route/view", deps: []string{"/registry"}},
+		violatingExample: pkg{path: "/internal/registry/route/view", deps: []string{"/registry"}},
 	},
 	{
-		name: "control knows sdk only", packages: []string{"/control"}, allowedDeps: []string{"/sdk"},
+		name: "control knows sdk only", packages: []string{"/control", "/internal/control"}, allowedDeps: []string{"/sdk"},
 		reason:           "the operator's side needs no middleware",
-		violatingExample: pkg{path: "/control/run", deps: []string{"/sdk", "/rpc"}},
+		violatingExample: pkg{path: "/internal/control/release", deps: []string{"/sdk", "/rpc"}},
+	},
+	{
+		name: "a service links nothing of the operator", packages: slices.Concat(servicePackages, routingPackages), forbiddenDeps: append([]string{"/control"}, operatorPackages...),
+		reason:           "a service pays for what it uses, and needs neither the engine nor the Chinese texts",
+		violatingExample: pkg{path: "/sdk/nacos", deps: []string{"/internal/control/panel/i18n"}},
+	},
+	{
+		name: "the product calls the engine directly", packages: []string{"/cmd", "/internal"}, exemptPackages: []string{"/internal/test"}, forbiddenDeps: []string{"/control"},
+		reason:           "the packages in control are only the promise to the programs of users",
+		violatingExample: pkg{path: "/cmd/bluegreen", deps: []string{"/control/run"}},
 	},
 	{
 		name: "product packages never import devstack", packages: productPackages, forbiddenDeps: []string{"/devstack"},
@@ -231,18 +257,18 @@ var importRules = []importRule{
 	{
 		name: "product packages never import the tests' helpers", packages: append([]string{"/cmd"}, productPackages...), forbiddenDeps: []string{"/internal/test"},
 		reason:           "internal holds what ships, and internal/test what does not",
-		violatingExample: pkg{path: "/control/store", deps: []string{"/internal/test/sim"}},
+		violatingExample: pkg{path: "/internal/control/store", deps: []string{"/internal/test/sim"}},
 	},
 	{
 		name: "journeys know the product only from outside", packages: []string{"/internal/test/journey$"}, allowedDeps: []string{},
 		reason:           "a suite that links the product can set what users cannot",
-		violatingExample: pkg{path: "/internal/test/journey", deps: []string{"/control/store"}},
+		violatingExample: pkg{path: "/internal/test/journey", deps: []string{"/internal/control/store"}},
 	},
 	{
 		name: "no library imports programs", packages: append([]string{"/devstack"}, productPackages...),
 		forbiddenDeps:    []string{"/cmd", "/examples", "/integration", "/benchmarks"},
 		reason:           "they are ends, not parts",
-		violatingExample: pkg{path: "/control/web", deps: []string{"/cmd/bluegreen/view"}},
+		violatingExample: pkg{path: "/internal/control/panel", deps: []string{"/cmd/bluegreen/view"}},
 	},
 	{
 		name: "sdk links no middleware", packages: coreSDKPackages,
@@ -263,7 +289,7 @@ var importRules = []importRule{
 		violatingExample: pkg{path: "/tracing", deps: []string{"go.opentelemetry.io/otel/sdk/trace"}},
 	},
 	{
-		name: "registry, mq and job link no dubbo-go", packages: []string{"/registry", "/mq", "/job"}, forbiddenDeps: dubboModules,
+		name: "registry, mq and job link no dubbo-go", packages: append([]string{"/registry", "/mq", "/job"}, upperInternals...), forbiddenDeps: dubboModules,
 		reason:           "they serve programs that use another RPC framework",
 		violatingExample: pkg{path: "/registry", deps: []string{"dubbo.apache.org/dubbo-go/v3/common"}},
 	},
@@ -279,10 +305,10 @@ var importRules = []importRule{
 		violatingExample: pkg{path: "/tracing/errlog", deps: []string{"go.uber.org/zap"}},
 	},
 	{
-		name: "choosing an instance is arithmetic", packages: []string{"/internal/balance"}, allowedDeps: []string{},
+		name: "choosing an instance is arithmetic", packages: []string{"/internal/registry/balance"}, allowedDeps: []string{},
 		forbiddenDeps:    slices.Concat(nacosClientModules, dubboModules, rocketmqModules, zookeeperModules, otelSDKModules),
 		reason:           "every adapter may balance with it",
-		violatingExample: pkg{path: "/internal/balance", deps: []string{"/rpc"}},
+		violatingExample: pkg{path: "/internal/registry/balance", deps: []string{"/rpc"}},
 	},
 	{
 		name: "reading input knows nothing of ours", packages: []string{"/internal/input"}, allowedDeps: []string{},
@@ -293,12 +319,12 @@ var importRules = []importRule{
 	{
 		name: "only the command reads workbooks", packages: append([]string{"/devstack"}, productPackages...), forbiddenDeps: []string{"github.com/xuri/excelize"},
 		reason:           "no service reads a spreadsheet",
-		violatingExample: pkg{path: "/control/web", deps: []string{"/internal/input/ids", "github.com/xuri/excelize/v2"}},
+		violatingExample: pkg{path: "/internal/control/panel", deps: []string{"/internal/input/ids", "github.com/xuri/excelize/v2"}},
 	},
 	{
-		name: "control links no dubbo-go and no RocketMQ", packages: []string{"/control"}, forbiddenDeps: slices.Concat(dubboModules, rocketmqModules),
+		name: "control links no dubbo-go and no RocketMQ", packages: []string{"/control", "/internal/control"}, forbiddenDeps: slices.Concat(dubboModules, rocketmqModules),
 		reason:           "the command starts in milliseconds",
-		violatingExample: pkg{path: "/control/store", deps: []string{"github.com/apache/rocketmq-client-go/v2"}},
+		violatingExample: pkg{path: "/internal/control/store", deps: []string{"github.com/apache/rocketmq-client-go/v2"}},
 	},
 	{
 		name: "product packages do not import testing", packages: productPackages, forbiddenDeps: []string{"testing"}, checksOnlyDirectImports: true,
@@ -307,7 +333,7 @@ var importRules = []importRule{
 	},
 	{
 		name: "only two released methods import the archived YAML library", packages: append([]string{"/cmd", "/devstack", "/examples", "/internal"}, productPackages...),
-		exemptPackages: []string{"/control/plan$", "/control/batch$"}, forbiddenDeps: []string{"gopkg.in/yaml.v3"}, checksOnlyDirectImports: true,
+		exemptPackages: []string{"/internal/control/plan$", "/internal/control/plan/batch$"}, forbiddenDeps: []string{"gopkg.in/yaml.v3"}, checksOnlyDirectImports: true,
 		reason:           "use its successor go.yaml.in/yaml/v3",
 		violatingExample: pkg{path: "/sdk", imports: []string{"gopkg.in/yaml.v3"}},
 	},
@@ -346,7 +372,7 @@ func (r *importRule) forbidsImport(d string) bool {
 }
 
 func (r *importRule) allowsImport(d string) bool {
-	if isUnderAnyRoot(d, []string{"/internal"}) {
+	if isUnderAnyRoot(d, []string{"/internal"}) && !isUnderAnyRoot(d, upperInternals) {
 		return true
 	}
 	if isUnderAnyRoot(d, r.packages) {
@@ -394,7 +420,7 @@ func TestRulesAcceptAllowedImports(t *testing.T) {
 		{"rpc on its floor", pkg{path: "/rpc", deps: []string{"/sdk", "/sdk/nacos", "/tracing", "/registry", "/rpc/internal/route", "/internal/x", "dubbo.apache.org/dubbo-go/v3/common"}}},
 		{"sdk with yaml", pkg{path: "/sdk", deps: []string{"go.yaml.in/yaml/v3", "log"}, imports: []string{"log/slog"}}},
 		{"tracing with the API", pkg{path: "/tracing", deps: []string{"/sdk", "go.opentelemetry.io/otel/trace"}}},
-		{"the command with everything", pkg{path: "/cmd/bluegreen", deps: []string{"/control/store", "/devstack", "/rpc"}, imports: []string{"testing"}}},
+		{"the command with everything", pkg{path: "/cmd/bluegreen", deps: []string{"/internal/control/store", "/devstack", "/rpc"}, imports: []string{"testing"}}},
 		{"devstack in tests", pkg{path: "/devstack", imports: []string{"testing"}}},
 	}
 	for _, tt := range tests {

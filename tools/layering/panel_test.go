@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-const panelInternalPrefix = "/control/web/internal/"
+const panelInternalPrefix = "/internal/control/panel/"
 
 // allowedPanelImports lists the internal packages of the panel, each with those of them that it may import.
 var allowedPanelImports = map[string][]string{
@@ -16,6 +16,7 @@ var allowedPanelImports = map[string][]string{
 	"pages":   {"render", "state", "live", "i18n", "auth"},
 	"alerts":  {"state", "auth"},
 	"login":   {"pages", "auth"},
+	"oidc":    {"auth"},
 	"access":  {"pages", "alerts", "auth"},
 	"actions": {"pages", "render", "state", "manual", "auth"},
 }
@@ -30,7 +31,7 @@ func TestPanelPackagesImportOnlyLowerLayers(t *testing.T) {
 		found++
 		allowed, isListed := allowedPanelImports[name]
 		if !isListed {
-			t.Errorf("package %s has no rule: add it here and to control/web/internal/README.md", p.path)
+			t.Errorf("package %s has no rule: add it here and to internal/control/panel/README.md", p.path)
 		}
 		for _, path := range p.imports {
 			if imported, ok := strings.CutPrefix(path, panelInternalPrefix); ok && !slices.Contains(allowed, imported) {

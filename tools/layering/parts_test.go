@@ -6,33 +6,55 @@ import (
 	"testing"
 )
 
-// layers lists the internal parts of a package from the bottom to the top. A part may import only parts of lower layers.
+// layers lists the packages of a part of the engine from the bottom to the top. Each may import only those of lower layers.
 type layers struct {
 	prefix string
 	parts  [][]string
 }
 
-var storeLayers = layers{"/control/store/internal/", [][]string{
-	{"model"},
-	{"transition", "settings"},
-	{"hooks"},
-	{"storage"},
-	{"operation", "lists", "backup"},
-	{"drain", "processes", "edit", "lanes", "configs"},
-	{"deployment", "inspect"},
-	{"precondition"},
-	{"sequence"},
+var verdictLayers = layers{"/internal/control/verdict/", [][]string{
+	{"stats", "retest", "promquery"},
+	{"aggregate", "finding", "cause"},
+	{"reference", "baseline"},
+	{"compare", "measure"},
+	{"explain"},
+	{"decide"},
 }}
 
-var runnerLayers = layers{"/control/run/internal/", [][]string{
+var runnerLayers = layers{"/internal/control/release/", [][]string{
 	{"record", "clock"},
-	{"lease", "account"},
+	{"lease"},
 	{"recordstore"},
 	{"gates", "announce"},
 	{"checks"},
 	{"observe"},
 	{"steps"},
 }}
+
+// privateParts lists, for each part of the engine, the packages that no other part may import.
+var privateParts = map[string][]string{
+	"verdict": {"aggregate", "reference", "explain", "decide"},
+	"release": {"clock", "announce", "checks"},
+	"store":   {"recovery"},
+	"panel":   {"access", "actions", "alerts", "i18n", "live", "manual", "pages", "render"},
+}
+
+func TestPrivatePackagesStayInTheirPart(t *testing.T) {
+	graph := loadImportGraph(t)
+	for part, names := range privateParts {
+		for _, name := range names {
+			private := engine(part + "/" + name)[0]
+			if !slices.ContainsFunc(graph, func(p pkg) bool { return p.path == private }) {
+				t.Errorf("there is no package %s", private)
+			}
+			for _, p := range graph {
+				if slices.Contains(p.imports, private) && !isUnderAnyRoot(p.path, append(engine(part), "/internal/test")) {
+					t.Errorf("%s imports %s, which is private to %s", p.path, private, part)
+				}
+			}
+		}
+	}
+}
 
 // layerOf returns the layer of a part, or -1 if the package is not a listed part.
 func (l layers) layerOf(path string) int {
@@ -48,7 +70,7 @@ func (l layers) sameOrHigherImports(p pkg) []string {
 
 func TestPartsImportOnlyLowerLayers(t *testing.T) {
 	graph := loadImportGraph(t)
-	for _, l := range []layers{storeLayers, runnerLayers} {
+	for _, l := range []layers{verdictLayers, runnerLayers} {
 		found := 0
 		for _, p := range graph {
 			if !strings.HasPrefix(p.path, l.prefix) {
@@ -70,9 +92,9 @@ func TestPartsImportOnlyLowerLayers(t *testing.T) {
 }
 
 func TestLayersRefuseImportsSidewaysAndUpwards(t *testing.T) {
-	prefix := storeLayers.prefix
-	p := pkg{path: prefix + "drain", imports: []string{"/sdk", prefix + "operation", prefix + "edit", prefix + "sequence"}}
-	if got, want := storeLayers.sameOrHigherImports(p), p.imports[2:]; !slices.Equal(got, want) {
+	prefix := runnerLayers.prefix
+	p := pkg{path: prefix + "gates", imports: []string{"/sdk", prefix + "record", prefix + "announce", prefix + "steps"}}
+	if got, want := runnerLayers.sameOrHigherImports(p), p.imports[2:]; !slices.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 }

@@ -13,7 +13,7 @@ import (
 
 // foldersWithPrivateAccess lists, for each library, the one folder that may use its private parts.
 var foldersWithPrivateAccess = []string{
-	"internal/nacos/private", "rpc/internal/private", "bggrpc/internal/private", "mq/rmq/internal/workaround", "internal/lostcontext/private",
+	"internal/nacos/private", "rpc/internal/private", "bggrpc/internal/private", "mq/rmq/internal/workaround", "internal/request/lostcontext/private",
 }
 
 // systemCallFile needs unsafe only to pass a pointer to the operating system.

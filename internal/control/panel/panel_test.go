@@ -318,7 +318,7 @@ func protectedRoutes(t *testing.T) (routes []string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, m := range regexp.MustCompile(`handle(Action)?\("([^"]+)", (?:Operator|Admin)`).FindAllStringSubmatch(string(source), -1) {
+	for _, m := range regexp.MustCompile(`handle(Action)?\("([^"]+)", auth\.(?:Operator|Admin)`).FindAllStringSubmatch(string(source), -1) {
 		if m[1] == "" {
 			routes = append(routes, m[2])
 		} else {

@@ -14,7 +14,7 @@ import (
 
 // The plan in the documentation is valid.
 func TestPlanInDocsIsValid(t *testing.T) {
-	page, err := os.ReadFile("../../docs/releases.md")
+	page, err := os.ReadFile("../../../docs/releases.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -31,7 +31,7 @@ func TestPlanInDocsIsValid(t *testing.T) {
 
 // The gates in the documentation are valid.
 func TestGatesInDocsAreValid(t *testing.T) {
-	page, err := os.ReadFile("../../docs/gates.md")
+	page, err := os.ReadFile("../../../docs/gates.md")
 	if err != nil {
 		t.Fatal(err)
 	}

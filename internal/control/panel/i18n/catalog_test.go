@@ -31,11 +31,11 @@ var (
 func readSources(t *testing.T) string {
 	t.Helper()
 	var all strings.Builder
-	err := fs.WalkDir(os.DirFS("../.."), ".", func(path string, _ fs.DirEntry, err error) error {
+	err := fs.WalkDir(os.DirFS(".."), ".", func(path string, _ fs.DirEntry, err error) error {
 		if err != nil || !strings.HasSuffix(path, ".html") && !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") || strings.HasPrefix(path, "_") {
 			return err
 		}
-		text, err := os.ReadFile("../../" + path)
+		text, err := os.ReadFile("../" + path)
 		all.Write(text)
 		return err
 	})

@@ -19,7 +19,7 @@ func TestManualExplainsEachRisk(t *testing.T) {
 		}
 		return text
 	}
-	page := read("../../docs/troubleshooting.md")
+	page := read("../../../../docs/troubleshooting.md")
 	declared := regexp.MustCompile(`Declare\("risk\.([a-z-]+)"`).FindAllStringSubmatch(read("messages.go", "gates.go"), -1)
 	for _, m := range declared {
 		if isPart := m[1] == "rounded-weight-at-step"; !isPart && !strings.Contains(page, "\n| `"+m[1]+"` |") {

@@ -56,7 +56,7 @@ func TestGatesThatCannotGetTheirSamplesAreNamed(t *testing.T) {
 }
 
 func TestGatesOfTheManualGetTheirSamples(t *testing.T) {
-	page, err := os.ReadFile("../../docs/gates.md")
+	page, err := os.ReadFile("../../../../docs/gates.md")
 	blocks := regexp.MustCompile("```yaml\n([^`]*prometheus:[^`]*)").FindAllStringSubmatch(string(page), -1)
 	if err != nil || len(blocks) < 3 {
 		t.Fatalf("got %d examples and the error %v, want 3", len(blocks), err)

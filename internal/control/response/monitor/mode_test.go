@@ -246,7 +246,7 @@ func TestModeDiagramIsUpToDate(t *testing.T) {
 	for _, name := range arrows {
 		fmt.Fprintf(&want, "    %s: %s\n", name, strings.Join(labels[name], ", or "))
 	}
-	const page = "../response/modes.md"
+	const page = "../modes.md"
 	text, err := os.ReadFile(page)
 	head, rest, _ := strings.Cut(string(text), start)
 	got, tail, _ := strings.Cut(rest, end)

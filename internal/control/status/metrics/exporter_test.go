@@ -255,7 +255,7 @@ func TestEveryMetricIsDocumented(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	metertest.CheckDocumented(t, e, "../../docs/metrics.md", "Channels and releases")
+	metertest.CheckDocumented(t, e, "../../../../docs/metrics.md", "Channels and releases")
 }
 
 // The counter never decreases when processes stop, start or report late.
