@@ -41,7 +41,7 @@ func (n *Naming) followMembership(reader *registryReader) {
 	restoreAt := time.Now().Add(restoreDelay + turnOf(left, n.id.Service, rules.Jitter(n.id.Service)))
 	if peer, isFound := n.findPeerThatKeepsWeight(reader); isFound {
 		n.log.Warn("bluegreen: this instance keeps the weight of the last release, because an instance of its service cannot restore the registered weight; "+
-			"upgrade the SDK there or release its guard, then add the service to a channel and remove it again", "ip", peer.Ip, "port", peer.Port)
+			"release its guard, then add the service to a channel and remove it again", "ip", peer.Ip, "port", peer.Port)
 		return
 	}
 	n.log.Info("bluegreen: this service has left its channel; restoring the registered weights", "channel", left.Name)

@@ -16,7 +16,7 @@ func TestServiceRestoresItsWeightsWhenItLeavesTheChannel(t *testing.T) {
 		atOnce, finally float64
 	}{
 		"all processes follow":         {"1", 1, 1, 1},
-		"a peer has an older SDK":      {"", 100, 100, 100},
+		"a peer has a guard":           {"", 100, 100, 100},
 		"a peer has missed the change": {"1", 100, 1, 100},
 	} {
 		t.Run(name, func(t *testing.T) {

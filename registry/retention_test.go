@@ -290,7 +290,7 @@ func TestCallerKeepsNothingThatHasLeftOnPurpose(t *testing.T) {
 			s.wait(5500 * time.Millisecond)
 			s.green.link.isCut.Store(false)
 		}, "0s:[1 2] 15s:[1]"},
-		"it has an older SDK or a guard": {func(_ *testing.T, s *retentionScene) {
+		"it has a guard": {func(_ *testing.T, s *retentionScene) {
 			s.replacePresence("")
 			s.lose()
 		}, "0s:[1]"},

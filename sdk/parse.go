@@ -134,7 +134,6 @@ func (ix *Index) Document() (string, error) { return Render(ix) }
 // Render returns a value as a YAML document that [ReadStrict] and [Read] accept. The error wraps
 // [ErrTooLarge] if the document is longer than [fields.MaxSize].
 func Render(v any) (string, error) {
-	v = fields.RenderedForm(v)
 	var b bytes.Buffer
 	enc := yaml.NewEncoder(&b)
 	enc.SetIndent(2)

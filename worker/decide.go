@@ -71,10 +71,9 @@ func shouldRunLoop(rules *sdk.Rules, self sdk.Identity, group string, p peers) b
 	}
 }
 
-// lacksWorker reports whether the code of a colour has no such worker. Earlier commands write the plain group.
+// lacksWorker reports whether the code of a colour has no such worker.
 func lacksWorker(ch *sdk.Channel, color sdk.Color, service, group string) bool {
-	lacking := ch.LackOf(color).Groups
-	return slices.Contains(lacking, inventory.QualifyGroup(service, group)) || slices.Contains(lacking, group)
+	return slices.Contains(ch.LackOf(color).Groups, inventory.QualifyGroup(service, group))
 }
 
 // shouldRefresh reports whether the process must run the ticker of [Refresh].

@@ -37,15 +37,15 @@ func TestLoopsFollowTheShare(t *testing.T) {
 }
 
 func TestAddedWorkerBeginsWithTheFirstShare(t *testing.T) {
-	for _, name := range []string{"order/worker:mail", "worker:mail"} {
-		withService(t, func(_ *testing.T, s *testService) {
-			s.startLoops("b1 b2 b3 b4", succeed)
-			for percent, want := range map[int]string{0: "", 1: "b1", 50: "b1 b2", 100: "b1 b2 b3 b4"} {
-				s.publish(sdk.Consuming, percent, func(ch *sdk.Channel) { ch.Lacks = &sdk.PerColor[sdk.Lack]{Green: sdk.Lack{Groups: []string{name}}} })
-				s.wantLoops(2*time.Minute, want)
-			}
-		})
-	}
+	withService(t, func(_ *testing.T, s *testService) {
+		s.startLoops("b1 b2 b3 b4", succeed)
+		for percent, want := range map[int]string{0: "", 1: "b1", 50: "b1 b2", 100: "b1 b2 b3 b4"} {
+			s.publish(sdk.Consuming, percent, func(ch *sdk.Channel) {
+				ch.Lacks = &sdk.PerColor[sdk.Lack]{Green: sdk.Lack{Groups: []string{"order/worker:mail"}}}
+			})
+			s.wantLoops(2*time.Minute, want)
+		}
+	})
 }
 
 func TestLoopsStandInForADeadColor(t *testing.T) {

@@ -95,9 +95,10 @@ func testCommandsAgainstNacos(t *testing.T) {
 	startProcess(t, srv.Addr(), "gateway", sdk.Neutral) // this process also reads the rules over Nacos
 	registerInstance(t, srv.Addr(), "order", map[string]string{"bg.service": "order", "bg.color": "green"})
 	must("channel create checkout --services order")
-	const fast = " --settle 100ms --quiet 300ms --poll 100ms --timeout 30s"
+	const poll = " --poll 100ms --timeout 30s"
+	const fast = " --settle 100ms --quiet 300ms" + poll
 	must("wait checkout" + fast)
-	must("activate checkout" + fast)
+	must("activate checkout --settle 100ms" + poll)
 	var cert store.Certificate
 	if err := json.Unmarshal([]byte(must("close checkout blue -o json"+fast)), &cert); err != nil || !cert.Drained || len(cert.Roster) != 3 {
 		t.Errorf("got certificate %+v, %v", cert, err)
@@ -106,10 +107,10 @@ func testCommandsAgainstNacos(t *testing.T) {
 	if got := must("explain --from gateway --to order --text #1~checkout:b:2"); !strings.Contains(got, "green: 10.0.0.9:20000") || !strings.Contains(got, "CROSSING, the request was assigned to blue") {
 		t.Errorf("got %s", got)
 	}
-	must("open checkout blue" + fast)
-	must("share checkout blue=1 green=1" + fast)
-	must("promote checkout blue" + fast)
-	must("finish checkout" + fast)
+	must("open checkout blue --quiet 300ms" + poll)
+	must("share checkout blue=1 green=1" + poll)
+	must("promote checkout blue" + poll)
+	must("finish checkout" + poll)
 	if got := must("lint"); got != "no problems found\n" {
 		t.Errorf("lint: %s", got)
 	}

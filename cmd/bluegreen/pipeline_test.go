@@ -42,7 +42,7 @@ func newTestCluster(t *testing.T) *testCluster {
 	f.startProcess("gateway", sdk.Neutral)
 	f.mustRun("channel create checkout --services order")
 	f.mustRun("wait checkout" + fastWaitFlags)
-	f.mustRun("activate checkout" + fastWaitFlags)
+	f.mustRun("activate checkout --settle 100ms --poll 100ms --timeout 30s")
 	return f
 }
 

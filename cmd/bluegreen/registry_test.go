@@ -117,14 +117,15 @@ func testGuardOverNacos(t *testing.T) {
 			t.Errorf("guard: exit %d\n%s", code, out)
 		}
 	})
-	const fast = " --settle 100ms --quiet 300ms --poll 100ms --timeout 60s"
+	const poll = " --poll 100ms --timeout 60s"
+	const fast = " --settle 100ms --quiet 300ms" + poll
 	must("channel create checkout --services order")
 	eventually.True(t, "both colours have reported: the waits below expect them", func() bool {
 		processes := must("get checkout -o json")
 		return strings.Contains(processes, "10.0.0.1") && strings.Contains(processes, "10.0.0.2")
 	})
 	must("wait checkout" + fast)
-	must("activate checkout" + fast)
+	must("activate checkout --settle 100ms" + poll)
 	is("active", "10.0.0.1", true, 100, "blue")
 	is("active", "10.0.0.2", true, 100, "green")
 	must("close checkout blue" + fast)
@@ -133,10 +134,10 @@ func testGuardOverNacos(t *testing.T) {
 	if code, out := run(t.Context(), "registry guard order --release --record "+record); code != exit.Refused || !strings.Contains(out, "the channel is active") {
 		t.Errorf("release of an active service: exit %d\n%s", code, out)
 	}
-	must("open checkout blue" + fast)
-	must("share checkout 1:1" + fast)
-	must("promote checkout blue" + fast)
-	must("finish checkout" + fast)
+	must("open checkout blue --quiet 300ms" + poll)
+	must("share checkout 1:1" + poll)
+	must("promote checkout blue" + poll)
+	must("finish checkout" + poll)
 	stop()
 	guarding.Wait()
 	is("finished", "10.0.0.1", true, 100, "blue")

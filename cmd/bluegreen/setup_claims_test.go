@@ -75,7 +75,7 @@ func TestMixedEnvironmentsWithAReason(t *testing.T) {
 
 func TestReferenceWithoutAProviderMayBeIntended(t *testing.T) {
 	const gap = `[{"name": "shop.Coupons:1"}]`
-	olderSDK := func(references string) func(*testFleet) {
+	refersTo := func(references string) func(*testFleet) {
 		return func(f *testFleet) { f.report("order/green", inventory.Section, `{"references": [`+references+`]}`) }
 	}
 	for name, c := range map[string]struct {
@@ -84,9 +84,9 @@ func TestReferenceWithoutAProviderMayBeIntended(t *testing.T) {
 		isHeld  bool
 	}{
 		"the old code has the gap":     {oldCode: func(f *testFleet) { f.report("order/green", inventory.UnresolvedSection, gap) }},
-		"the plan declares it":         {plan: "optionalReferences: [shop.Coupons]", oldCode: olderSDK("")},
-		"an older SDK does not say":    {oldCode: olderSDK(`"shop.Coupons:1"`)},
-		"an older SDK has another one": {oldCode: olderSDK(`"shop.Coupons"`), isHeld: true},
+		"the plan declares it":         {plan: "optionalReferences: [shop.Coupons]", oldCode: refersTo("")},
+		"the old code does not say":    {oldCode: refersTo(`"shop.Coupons:1"`)},
+		"the old code has another one": {oldCode: refersTo(`"shop.Coupons"`), isHeld: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			file := planWith(t, c.plan)

@@ -10,8 +10,8 @@
 # same), GROUP is BLUE_GREEN_NACOS_GROUP (default: BLUE_GREEN). CONFIG_GROUPS lists the groups with
 # released configuration, as GROUP or NAMESPACE:GROUP: a service reads them, an operator writes them.
 #
-# LISTEN_NAMESPACES lists the namespaces in which other clients of this user get pushes: an SDK
-# up to 0.3.0, dubbo-go, a client in bgconfig.Wrap. Nacos then also lets the user export ALL their
+# LISTEN_NAMESPACES lists the namespaces in which other clients of this user get pushes:
+# dubbo-go, or a client in bgconfig.Wrap. Nacos then also lets the user export ALL their
 # documents. The default is NAMESPACE if the rules have it to themselves.
 #
 # A second run replaces the rights of the role. An existing user keeps its password.

@@ -15,6 +15,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/panel/auth"
 	"github.com/bluegreen-go/bluegreen/internal/control/plan"
 	"github.com/bluegreen-go/bluegreen/internal/control/release"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/lease"
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
@@ -147,11 +148,11 @@ func TestWholeReleaseRunsFromTheBrowser(t *testing.T) {
 	})
 }
 
-// The panel does not take over a release that another process may run.
-func TestPanelDoesNotRunReleaseOfOlderRunner(t *testing.T) {
+// The process that has begun a release gets the time to write its first heartbeat.
+func TestPanelWaitsForTheRunnerOfANewRelease(t *testing.T) {
 	memnet.Test(t, func(t *testing.T) {
 		e := newTestPanel(t, WithRuns())
-		e.beginRelease(nil) // no heartbeat: a process of an earlier version may run it
+		e.beginRelease(nil)
 		e.awaitPoll()
 		e.awaitPoll()
 		if alive, err := release.NewRunner(e.store).HasRunner(t.Context(), e.releaseRecord()); alive || err != nil {
@@ -159,6 +160,12 @@ func TestPanelDoesNotRunReleaseOfOlderRunner(t *testing.T) {
 		}
 		if page := e.browser().get("/channels/checkout"); !strings.Contains(page, "<code>bluegreen run checkout</code>") {
 			t.Errorf("the page does not say how to run it\n%s", page)
+		}
+		<-time.After(lease.HeartbeatTimeout)
+		e.awaitPoll()
+		e.awaitPoll()
+		if alive, err := release.NewRunner(e.store).HasRunner(t.Context(), e.releaseRecord()); !alive || err != nil {
+			t.Errorf("the panel has not taken over a release whose runner never came, %v", err)
 		}
 	})
 }

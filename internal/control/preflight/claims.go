@@ -1,7 +1,6 @@
 package preflight
 
 import (
-	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
@@ -195,15 +194,14 @@ func unresolvedReferences(r *sdk.Report) []inventory.Reference {
 	return slices.Concat(sections...)
 }
 
-// mayLackProvider reports whether a process has the reference without a provider. An older SDK does not say whether
-// its references have providers, and the oldest ones do not list them.
+// mayLackProvider reports whether a process has the reference without a provider. Without that section, each of its
+// references may lack one.
 func mayLackProvider(r *sdk.Report, reference inventory.Reference) bool {
 	if slices.Contains(r.Caps, inventory.UnresolvedSection) {
 		return slices.Contains(unresolvedReferences(r), reference)
 	}
 	in := difference.ReadInventory(r)
-	hidesReferences := !slices.Contains(r.Caps, inventory.Section) && (slices.Contains(r.Caps, "rpc") || slices.Contains(r.Caps, "pick"))
-	return cmp.Or(in.IsCut, hidesReferences, slices.Contains(in.References, reference.Name))
+	return in.IsCut || slices.Contains(in.References, reference.Name)
 }
 
 // findQuartzSchedules refuses only a schedule that the deployed colour adds. One that already runs may be intended.

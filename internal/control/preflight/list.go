@@ -95,7 +95,7 @@ var documentChecks = []Check{{
 	WhyNot: "Each publish runs the command again, and reports its failure.",
 }, {
 	Code: "large-reports", Find: findLargeReports, Effects: Effects{Lint: Warn, Plan: Warn},
-	Fault: "In a release, the reports may exceed what a starting Nacos server loads.", Remedy: "Raise the named limit of Nacos, and update older SDKs.",
+	Fault: "In a release, the reports may exceed what a starting Nacos server loads.", Remedy: "Raise the named limit of Nacos.",
 	WhyNot: notOfOneRelease,
 }}
 

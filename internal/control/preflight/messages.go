@@ -14,7 +14,6 @@ import (
 var (
 	textNotMigrated           = message.Declare("risk.not-migrated", "group %s of %s is not migrated, so the old code may get the messages of the new code")
 	remedyMigrate             = message.Declare("remedy.migrate", "set messages: {migrate: true} in the plan")
-	remedyMigrateByHand       = message.Declare("remedy.migrate-by-hand", "run bluegreen mq prepare and bluegreen mq commit")
 	textManagedGroupName      = message.Declare("risk.managed-group-name", "the migration needs the group %s, whose name has %d characters; some managed RocketMQ services allow only %d")
 	remedyManagedGroupName    = message.Declare("remedy.managed-group-name", "check the limit of your brokers, or shorten the name of the base group")
 	textMemberWithoutSDK      = message.Declare("risk.member-without-sdk", "the migrated group %s of %s has members without the SDK (%d), so messages with a colour are handled twice")
@@ -42,11 +41,7 @@ func findUnmigratedGroups(s *Snapshot, c *Channel) (all []Finding) {
 		if g.Obstacle.IsZero() {
 			continue
 		}
-		f := Finding{Subject: g.Service, Field: "messages", Text: message.Join(textNotMigrated.New(g.Name, g.Service), g.Obstacle), Remedy: remedyMigrate.New()}
-		if !g.HasPreparer {
-			f.Remedy = remedyMigrateByHand.New()
-		}
-		all = append(all, f)
+		all = append(all, Finding{Subject: g.Service, Field: "messages", Text: message.Join(textNotMigrated.New(g.Name, g.Service), g.Obstacle), Remedy: remedyMigrate.New()})
 	}
 	return all
 }

@@ -12,7 +12,6 @@ import (
 
 var (
 	textMigrationOff     = message.Declare("migration.off", "the plan has migrate: false")
-	textNoPreparer       = message.Declare("migration.no-preparer", "its members have an SDK before 0.3.0")
 	textReadsDeadLetters = message.Declare("migration.dead-letter-reader", "group %s reads its dead letters")
 	textNoSettings       = message.Declare("migration.no-settings", "its members cannot copy its settings, because they use a proxy or an SDK up to 0.9.0")
 )
@@ -42,8 +41,6 @@ func findObstacle(p *plan.Plan, w difference.Work, reports []sdk.Report) message
 	switch {
 	case !p.Messages.Migrate:
 		return textMigrationOff.New()
-	case !w.HasPreparer:
-		return textNoPreparer.New()
 	case !p.MigratesByDefault():
 		return message.Message{}
 	case !w.CopiesSettings:

@@ -253,8 +253,10 @@ func TestMissingRunnerIsDetected(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		is("one of an earlier version may run it", r.Attended(t.Context(), rec), "")
-		is("one of an earlier version may take it", r.AwaitTaken(t.Context(), rec), "no process has a heartbeat for release r1, but a process of an earlier version may run it; to continue it: bluegreen run checkout")
+		is("it has just begun", r.Attended(t.Context(), rec), "")
+		is("no runner takes the new release", r.AwaitTaken(t.Context(), rec), "no process runs release r1; to continue it: bluegreen run checkout")
+		<-time.After(lease.HeartbeatTimeout)
+		is("its runner has never started", r.Attended(t.Context(), rec), "no process runs release r1")
 
 		ctx, cancel := context.WithCancel(t.Context())
 		done := make(chan struct{})

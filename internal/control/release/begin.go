@@ -6,12 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/control/plan"
 	"github.com/bluegreen-go/bluegreen/internal/control/plan/given"
 	"github.com/bluegreen-go/bluegreen/internal/control/release/clock"
-	"github.com/bluegreen-go/bluegreen/internal/control/release/lease"
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
 	"github.com/bluegreen-go/bluegreen/internal/message/phrase"
@@ -210,9 +208,8 @@ func (r *Runner) checkStopped(ctx context.Context, rec *record.Record) error {
 	if slices.Contains([]record.Status{record.Aborting, record.Aborted, record.Paused, record.Failed}, rec.State.Status) {
 		return nil
 	}
-	gone, isGone := errors.AsType[*UnattendedError](r.checkHasRunner(ctx, rec, isHeartbeatRecent))
-	isNew := isGone && gone.Unknown && time.Since(rec.Since) <= lease.HeartbeatTimeout // it has no heartbeat yet
-	if isGone && gone.Controller == "" && !isNew {
+	gone, isGone := errors.AsType[*UnattendedError](r.Attended(ctx, rec))
+	if isGone && gone.Controller == "" {
 		return nil
 	}
 	return textStopBeforeReplace.NewError(rec.Channel, record.ErrRuns, rec.Release(), phrase.Status(string(rec.State.Status)))

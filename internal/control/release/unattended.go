@@ -20,21 +20,18 @@ import (
 // until an operator starts a process.
 type UnattendedError struct {
 	Channel, Release string
-	// Last is the newest heartbeat; nil if all processes have exited cleanly.
+	// Last is the newest heartbeat; nil if all processes have exited cleanly, or if none has run the release.
 	Last *lease.Heartbeat
-	// Unknown means that no process with heartbeats has run the release. A process of an earlier
-	// version, which writes no heartbeats, may run it.
-	Unknown bool
 	// Controller is the name in the plan's deploy.controller; "" if any process may run the release.
 	Controller string
 
 	isAborted bool // a runner would only wait for an operator
+	isNew     bool // the release has just begun, so its runner may have no heartbeat yet
 }
 
 // Texts of an [UnattendedError].
 var (
 	textNoRunner        = message.Declare("runner.none", "no process runs release %s")
-	textRunnerUnknown   = message.Declare("runner.unknown", "no process has a heartbeat for release %s, but a process of an earlier version may run it")
 	textRunnerDead      = message.Declare("runner.dead", "no process runs release %s (last heartbeat: %s, %s)")
 	hintCheckController = message.Declare("runner.check-controller", "check that the controller of %s is running")
 	hintStartRunner     = message.Declare("runner.start-command", "to continue it: bluegreen run %s")
@@ -47,10 +44,7 @@ func (e *UnattendedError) Error() string { return e.Message().String() }
 // Message returns the text of the error in the form that the panel translates.
 func (e *UnattendedError) Message() message.Message {
 	reason := textNoRunner.New(e.Release)
-	switch {
-	case e.Unknown:
-		reason = textRunnerUnknown.New(e.Release)
-	case e.Last != nil:
+	if e.Last != nil {
 		reason = textRunnerDead.New(e.Release, e.Last.By, message.Stamp(e.Last.At))
 	}
 	if e.Controller != "" {
@@ -63,18 +57,17 @@ func (e *UnattendedError) Message() message.Message {
 }
 
 // Attended returns an [UnattendedError] if the process that ran the release is dead or has exited,
-// and no other process has taken over. It returns nil if the release is over, or if a process of an
-// earlier version may run it. The age of a heartbeat is measured with the clock of this process.
+// and no other process has taken over. It returns nil if the release is over, or if it has just begun and has
+// no heartbeat yet. The age of a heartbeat is measured with the clock of this process.
 func (r *Runner) Attended(ctx context.Context, rec *record.Record) error {
 	err := r.checkHasRunner(ctx, rec, isHeartbeatRecent)
-	if unattended, ok := errors.AsType[*UnattendedError](err); ok && unattended.Unknown {
+	if unattended, ok := errors.AsType[*UnattendedError](err); ok && unattended.isNew {
 		return nil
 	}
 	return err
 }
 
-// HasRunner reports whether a process with a recent heartbeat runs the release. Processes of earlier
-// versions have no heartbeat.
+// HasRunner reports whether a process with a recent heartbeat runs the release.
 func (r *Runner) HasRunner(ctx context.Context, rec *record.Record) (bool, error) {
 	err := r.checkHasRunner(ctx, rec, isHeartbeatRecent)
 	if _, unattended := errors.AsType[*UnattendedError](err); unattended {
@@ -93,18 +86,20 @@ func (r *Runner) checkHasRunner(ctx context.Context, rec *record.Record, lives f
 	if err != nil {
 		return err
 	}
-	unattended := &UnattendedError{Channel: rec.Channel, Release: rec.Release(), Unknown: d.Release != rec.Release(), isAborted: rec.State.Status == record.Aborted}
+	unattended := &UnattendedError{Channel: rec.Channel, Release: rec.Release(), isAborted: rec.State.Status == record.Aborted}
 	if c := rec.ParsedPlan().Deploy.Controller; c != nil {
 		unattended.Controller = c.Name
 	}
-	if !unattended.Unknown {
-		for i := range d.Runners {
-			if lives(&d.Runners[i]) {
-				return nil
-			}
-		}
-		unattended.Last = d.NewestHeartbeat()
+	if d.Release != rec.Release() {
+		unattended.isNew = time.Since(rec.Since) <= lease.HeartbeatTimeout
+		return unattended
 	}
+	for i := range d.Runners {
+		if lives(&d.Runners[i]) {
+			return nil
+		}
+	}
+	unattended.Last = d.NewestHeartbeat()
 	return unattended
 }
 
@@ -116,8 +111,8 @@ const inputReadTimeout = 10 * time.Second
 func (r *Runner) AwaitTaken(ctx context.Context, rec *record.Record) error {
 	for began := time.Now(); ; {
 		err := r.checkHasRunner(ctx, rec, func(h *lease.Heartbeat) bool { return h.Revision >= rec.Revision })
-		unattended, isUnattended := errors.AsType[*UnattendedError](err)
-		if !isUnattended || unattended.Unknown || time.Since(began) >= inputReadTimeout {
+		_, isUnattended := errors.AsType[*UnattendedError](err)
+		if !isUnattended || time.Since(began) >= inputReadTimeout {
 			return err
 		}
 		if now, err := r.Get(ctx, rec.Channel); err == nil && now.Revision > rec.Revision {

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -177,13 +176,6 @@ func (r *Report) writeTimes(m *markdownWriter, t *timeline.Timeline) {
 // writeServices writes the table of the services. It says "after" only of code that the release has left running.
 func (r *Report) writeServices(m *markdownWriter) {
 	services := r.Services
-	if len(services.Rows)+len(services.Unchanged) == 0 { // an earlier version has encoded the report
-		names := slices.AppendSeq(slices.Collect(maps.Keys(r.Before)), maps.Keys(r.After))
-		slices.Sort(names)
-		for _, name := range slices.Compact(names) {
-			services.Rows = append(services.Rows, timeline.Service{Name: name, From: r.Before[name], To: r.After[name]})
-		}
-	}
 	services.IsGoingBack = false // the headings say what has become of the versions
 	head, rows := ServiceTable(services)
 	switch ResultText(r.Summary) {

@@ -2,9 +2,6 @@ package store
 
 import (
 	"context"
-	"fmt"
-	"slices"
-	"strings"
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/control/store/transition"
@@ -13,18 +10,10 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// legacyDrainNotes lists how the notes in a drain begin. Commands that do not know [sdk.Channel.Drains]
-// write and read only these, so they must not change.
-var legacyDrainNotes = []string{"close %s", "abort %s", "probe: second zero round of %s", "probe: fresh counters of %s", "probe: %s is quiet"}
-
 // findDrain returns the drain of a colour, if it has one.
 func findDrain(ch *sdk.Channel, color sdk.Color) (sdk.Drain, bool) {
-	if d := ch.Drains.Of(color); !d.Since.IsZero() {
-		return d, ch.Zero == nil || ch.Zero.Color != color // an emergency stop has its own error
-	}
-	return sdk.Drain{By: ch.Publish.By, Since: ch.Publish.At}, slices.ContainsFunc(legacyDrainNotes, func(note string) bool {
-		return strings.HasPrefix(ch.Publish.Note, fmt.Sprintf(note, color))
-	})
+	d := ch.Drains.Of(color)
+	return d, !d.Since.IsZero() && (ch.Zero == nil || ch.Zero.Color != color) // an emergency stop has its own error
 }
 
 // RefuseIfOtherOperatorDrains refuses a step that would bring a colour back while another operator drains it. It

@@ -53,6 +53,7 @@ func TestAbandonedDrainStopsBlockingAfterTimeout(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+		next.Drains = next.Drains.With(sdk.Blue, sdk.Drain{By: "ann@desk", Since: time.Now()})
 		if _, err := w.store.PublishChannel(w.ctx, next, w.doc().Text, "close blue: no new decisions"); err != nil {
 			t.Fatal(err)
 		}

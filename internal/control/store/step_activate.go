@@ -153,7 +153,7 @@ func chooseJitter(ctx context.Context, op *operation) (sdk.Duration, error) {
 	writers := 0
 	op.Roster.WithLock(func(r *roster.Roster) {
 		present, _ := r.PresentAndMissing()
-		writers = max(len(present)+op.Scope.Undelayed, r.RegisteredInstanceCount)
+		writers = max(len(present), r.RegisteredInstanceCount)
 	})
 	return max(minJitter, sdk.Duration(RecommendedJitter(writers))), nil
 }

@@ -99,16 +99,13 @@ func choosePreparer(reports []sdk.Report, it subscription, mustCopySettings bool
 	}
 	for i := range it.processes {
 		r := &it.processes[i]
-		isAble := slices.Contains(r.Caps, inventory.GroupStateSection) && (!mustCopySettings || mq.SubscriberOf(r, it.key.Group).CopiesSettings)
+		isAble := !mustCopySettings || mq.SubscriberOf(r, it.key.Group).CopiesSettings
 		if isAble && r.Identity.Color != sdk.Neutral && !r.Leaving {
 			boot = max(boot, r.Identity.Boot)
 		}
 	}
-	switch {
-	case boot == "" && mustCopySettings:
+	if boot == "" {
 		return "", "its members cannot copy its settings, because they use a proxy or an SDK up to 0.9.0"
-	case boot == "":
-		return "", "its members have an SDK before 0.3.0"
 	}
 	return boot, ""
 }

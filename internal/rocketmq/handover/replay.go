@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/report/inventory"
@@ -105,11 +104,6 @@ func (h *Handover) FindReplays(ctx context.Context, target Target, span Span) ([
 // replayObstacle returns why the members of a subscription would not receive its messages again, or "".
 func (it subscription) replayObstacle(groups []Group) string {
 	usesProxy := slices.ContainsFunc(it.processes, func(r sdk.Report) bool { return mq.SubscriberOf(&r, it.key.Group).UsesProxy })
-	for _, g := range groups { // version 0.2.0 does not report its protocol
-		for _, topic := range remoting.ProxyRetryTopics(g.Name, it.key.Topic) {
-			usesProxy = usesProxy || slices.ContainsFunc(g.Retries, func(q Queue) bool { return strings.Contains(q.Name, " "+topic+" ") })
-		}
-	}
 	switch {
 	case len(groups) == 0:
 		return missingTopic(it).Detail

@@ -8,7 +8,6 @@ import (
 	"maps"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
 )
 
@@ -75,23 +74,6 @@ type Client struct {
 type brokerConn struct {
 	dialLock chan struct{} // capacity 1; locked while a goroutine connects
 	conn     *conn         // guarded by Client.mu; nil: not connected
-
-	hasBinarySucceeded, hasBinaryFailed atomic.Bool // results of requests with a binary header
-}
-
-// call sends a request on the given connection. Pulls are the most frequent requests, so they
-// use the binary header, which needs less CPU time. If the server closes the connection and has
-// never answered that form, they use JSON: older versions of `bluegreen dev` read nothing else.
-func (l *brokerConn) call(ctx context.Context, to *conn, request *Command) (*Command, error) {
-	request.Binary = request.Code == ReqPullMessage && (l.hasBinarySucceeded.Load() || !l.hasBinaryFailed.Load())
-	answer, err := to.call(ctx, request)
-	switch {
-	case request.Binary && err == nil:
-		l.hasBinarySucceeded.Store(true)
-	case request.Binary && errors.Is(err, errConnectionLost) && !errors.Is(err, errNoAnswer):
-		l.hasBinaryFailed.Store(true)
-	}
-	return answer, err
 }
 
 // NewClient returns a client. Call Close after use.
@@ -166,7 +148,8 @@ func (c *Client) roundTrip(ctx context.Context, addr string, request *Command) (
 		if err != nil {
 			return nil, err
 		}
-		answer, err := l.call(ctx, to, request)
+		request.Binary = request.Code == ReqPullMessage // pulls are the most frequent requests, and this header needs less CPU time
+		answer, err := to.call(ctx, request)
 		if errors.Is(err, errConnectionLost) {
 			if request.Code == ReqPullMessage && request.Number("sysFlag")&pullFlagCommit != 0 {
 				return nil, err // another member may have the queue by now

@@ -56,9 +56,6 @@ const (
 )
 
 // Bind adds the shared flags to a command, and makes the client follow their values. It returns cmd.
-//
-// A command with one flag for waits accepts all of them, so that a script can pass the same flags
-// to each step. The flags that are not selected are hidden.
 func (c *Client) Bind(cmd *cobra.Command, selected Flags) *cobra.Command {
 	if selected&allWaitFlags != 0 {
 		c.WaitFlags.defineFlags(cmd.Flags(), selected)

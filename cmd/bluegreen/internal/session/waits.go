@@ -32,8 +32,9 @@ type WaitFlags struct {
 	isQuietPeriodSet, isClientTimeoutSet                        bool // the flag is on the command line
 }
 
-// defineFlags adds all flags, and hides those that are not selected.
-func (w *WaitFlags) defineFlags(f *pflag.FlagSet, selected Flags) {
+// defineFlags adds the selected flags to a command. The fields of the others get their defaults.
+func (w *WaitFlags) defineFlags(to *pflag.FlagSet, selected Flags) {
+	f := pflag.NewFlagSet("", pflag.ContinueOnError)
 	f.DurationVar(&w.Timeout, "timeout", 2*time.Minute, "time limit of each wait")
 	f.BoolVar(&w.force, "force", false, "continue after a timeout or a failed safety check; the drain certificate records the override")
 	f.BoolVar(&w.allowNeutral, "allow-neutral", false, "accept processes without a colour in the channel; they are never drained")
@@ -52,8 +53,10 @@ func (w *WaitFlags) defineFlags(f *pflag.FlagSet, selected Flags) {
 		"replicas-hook": FlagReplicas, "dead": FlagDead, "client-timeout": FlagClientTimeout, "settle": FlagSettle, "quiet": FlagQuiet, "linger": FlagLinger,
 		"abort-limit": FlagAbortLimit, "poll": FlagPoll,
 	} {
-		f.Lookup(name).Hidden = selected&flag == 0
-		usage.MarkWaitFlag(f.Lookup(name))
+		if selected&flag != 0 {
+			usage.MarkWaitFlag(f.Lookup(name))
+			to.AddFlag(f.Lookup(name))
+		}
 	}
 }
 

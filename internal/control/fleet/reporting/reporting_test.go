@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"math/rand/v2"
-	"slices"
 	"testing"
 
 	"github.com/bluegreen-go/bluegreen/internal/control/fleet"
@@ -58,7 +57,7 @@ func fleetOf(size, services int) (ch *sdk.Channel, reports []*sdk.Report) {
 	r := rand.New(rand.NewPCG(uint64(size), 52))
 	for i := range size {
 		id := sdk.Identity{Service: ch.Services[i/2%services], Color: sdk.Colors[i%2], Boot: fmt.Sprint(r.Uint64())}
-		reports = append(reports, &sdk.Report{Identity: id, Traffic: 100, FollowsReporting: true})
+		reports = append(reports, &sdk.Report{Identity: id, Traffic: 100})
 	}
 	return ch, reports
 }
@@ -85,10 +84,10 @@ func TestAllotmentKeepsTheBudgets(t *testing.T) {
 
 func TestSnapshotRisk(t *testing.T) {
 	for _, tt := range []struct {
-		size             int
-		isNewSDK, isRisk bool
-	}{{100, false, false}, {300, false, true}, {1000, true, false}, {2000, true, true}} {
-		text, _ := SnapshotRisk(slices.Repeat([]sdk.Report{{FollowsReporting: tt.isNewSDK}}, tt.size), func(string) bool { return true })
+		size   int
+		isRisk bool
+	}{{1000, false}, {2000, true}} {
+		text, _ := SnapshotRisk(make([]sdk.Report, tt.size), func(string) bool { return true })
 		if text.IsZero() == tt.isRisk {
 			t.Errorf("%+v: got %q", tt, text)
 		}

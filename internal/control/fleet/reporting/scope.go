@@ -13,8 +13,6 @@ type Scope struct {
 	Unrelated []string
 	Processes int          // of those services
 	Jitter    sdk.Duration // for those processes
-	// Undelayed counts those of the processes that ignore Jitter, because their SDK is older.
-	Undelayed int
 }
 
 // ScopeOf returns the scope that a channel's document records.
@@ -50,11 +48,8 @@ func FindScope(services, candidates, unreadable []string, reports []sdk.Report) 
 		}
 	}
 	for i := range reports {
-		if s.Includes(reports[i].Identity.Service) {
-			continue
-		}
-		if s.Processes++; !reports[i].FollowsReporting {
-			s.Undelayed++
+		if !s.Includes(reports[i].Identity.Service) {
+			s.Processes++
 		}
 	}
 	return s

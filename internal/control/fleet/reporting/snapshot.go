@@ -2,16 +2,15 @@ package reporting
 
 import (
 	"github.com/bluegreen-go/bluegreen/internal/message"
-	"github.com/bluegreen-go/bluegreen/internal/report/outcome"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 // The warning of [SnapshotRisk] and its remedy.
 var (
 	msgSnapshot = message.Declare("risk.nacos-snapshot",
-		"in a release, the reports of %d processes (%d with an older SDK) take about %.1f MiB of the snapshot that a starting Nacos server loads; its default limit is 10 MiB, including all other instances")
+		"in a release, the reports of %d processes take about %.1f MiB of the snapshot that a starting Nacos server loads; its default limit is 10 MiB, including all other instances")
 	msgRaiseSnapshotLimit = message.Declare("remedy.nacos-snapshot",
-		"start each server of a Nacos cluster with -Dnacos.remote.client.grpc.maxinbound.message.size=67108864, and update older SDKs")
+		"start each server of a Nacos cluster with -Dnacos.remote.client.grpc.maxinbound.message.size=67108864")
 )
 
 const (
@@ -24,16 +23,12 @@ const (
 // SnapshotRisk returns a warning if the reports may fill half of a Nacos snapshot while the services are in a
 // release. Otherwise the messages are zero.
 func SnapshotRisk(reports []sdk.Report, isReleased func(service string) bool) (text, remedy message.Message) {
-	total, older := 0, 0
+	total := 0
 	for i := range reports {
 		r := &reports[i]
 		size := idleBytes(r)
-		switch {
-		case !isReleased(r.Identity.Service):
-		case r.FollowsReporting:
+		if isReleased(r.Identity.Service) {
 			size = max(size, stateBytes+minBriefBytes, min(usualReportBytes, budgetBytes/len(reports)))
-		default:
-			size, older = size+outcome.MaxHistoryBytes, older+1
 		}
 		// A snapshot is JSON in base64, with the fields of each instance and connection.
 		const connectionBytes = 500
@@ -42,7 +37,7 @@ func SnapshotRisk(reports []sdk.Report, isReleased func(service string) bool) (t
 	if total < tightSnapshotBytes {
 		return text, remedy
 	}
-	return msgSnapshot.New(len(reports), older, float64(total)/(1<<20)), msgRaiseSnapshotLimit.New()
+	return msgSnapshot.New(len(reports), float64(total)/(1<<20)), msgRaiseSnapshotLimit.New()
 }
 
 // idleBytes returns about the size of a report between releases.

@@ -50,12 +50,6 @@ type Death struct {
 	Reason string    `yaml:"reason" json:"reason"`
 }
 
-// MarshalYAML returns the fields of the process in a form that each YAML library can write.
-func (p Process) MarshalYAML() (any, error) {
-	type withoutMethods Process
-	return withoutMethods(p), nil
-}
-
 func (p Process) equal(q Process) bool {
 	start := p.Start.Equal(q.Start)
 	p.Start, q.Start = time.Time{}, time.Time{}

@@ -31,7 +31,7 @@ func TestStoredRosterHasOneLineForEachProcess(t *testing.T) {
 	}
 	for field, value := range reflect.ValueOf(*d).Fields() {
 		if field.IsExported() && value.IsZero() {
-			t.Errorf("add the field %s to storedRoster and to RenderedForm", field.Name)
+			t.Errorf("add the field %s to storedRoster", field.Name)
 		}
 	}
 	if got, err := sdk.Render(d); err != nil || got != storedRoster {

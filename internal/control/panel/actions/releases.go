@@ -73,8 +73,8 @@ func (rs *ReleaseRunner) runInBackground(rec *record.Record) {
 	})
 }
 
-// hasNoRunner reports whether no other process runs the release. A release without any heartbeat may be
-// run by a process of an earlier version, unless it began in this panel.
+// hasNoRunner reports whether no other process runs the release. A release that has just begun elsewhere
+// has no heartbeat yet, and belongs to the process that has begun it.
 func (rs *ReleaseRunner) hasNoRunner(r *release.Runner, rec *record.Record) bool {
 	if name, _ := rs.locallyStartedReleases.Load(rec.Channel); name == rec.Release() {
 		hasRunner, err := r.HasRunner(rs.Context, rec)

@@ -33,7 +33,7 @@ var (
 
 // Texts about what the reports do not show.
 var (
-	textUnmeasured     = message.Declare("coverage.unmeasured", "not searched for other work (that needs bluegreen.Start of an SDK after 0.5.0, and 30 s)")
+	textUnmeasured     = message.Declare("coverage.unmeasured", "not searched for other work (that needs bluegreen.Start, and 30 s)")
 	textCut            = message.Declare("coverage.cut", "only partly searched for other work (its report has reached a limit)")
 	textUnsearched     = message.Declare("coverage.unsearched", "not searched for other servers, consumers and timers (too many goroutines, or several services in one process)")
 	doubtConsumer      = message.Declare("coverage.doubt.consumer", "seems to run a plain RocketMQ consumer, which is controlled only if a worker wraps it")

@@ -27,9 +27,9 @@ func report(service string, color sdk.Color, in inventory.Inventory) sdk.Report 
 	}
 }
 
-// reportOfOlderSDK returns the report of a process whose SDK has no inventory.
-func reportOfOlderSDK(color sdk.Color, groups ...string) sdk.Report {
-	r := sdk.Report{Identity: sdk.Identity{Service: "order", Color: color, Boot: color.String()}, Caps: []string{"rpc"}}
+// reportWithoutInventory returns the report of a process whose consumers have no inventory.
+func reportWithoutInventory(color sdk.Color, groups ...string) sdk.Report {
+	r := sdk.Report{Identity: sdk.Identity{Service: "order", Color: color, Boot: color.String()}}
 	for _, g := range groups {
 		r.Messages.Consumers = append(r.Messages.Consumers, sdk.Consumer{Group: g, Topics: []string{"orders"}})
 	}
@@ -82,9 +82,9 @@ func TestCompareListsDifferencesAndRefusesUnsafeOnes(t *testing.T) {
 		"a tag in coloured groups":            {reports: reportsOfBothColors(consumerInventory("a", true, false), consumerInventory("*", true, false)), want: tag, blue: sdk.Lack{Groups: []string{"books__green"}}},
 		"a tag in a broadcast":                {reports: reportsOfBothColors(consumerInventory("a||b", false, true), consumerInventory("a", false, true)), want: tag},
 		"a new group":                         {reports: reportsOfBothColors(consumerInventory("a", false, false), none), want: "added group books", green: sdk.Lack{Groups: []string{"books"}}},
-		"old code with an older SDK": {
-			reports: []sdk.Report{report("order", sdk.Blue, inventory.Inventory{Interfaces: map[string][]string{"I": nil}, Groups: consumerInventory("a", false, false).Groups}), reportOfOlderSDK(sdk.Green, "books", "legacy")},
-			want:    "unknown subscription orders in group books, removed group legacy (refused)", blue: sdk.Lack{Groups: []string{"legacy"}},
+		"old code without an inventory": {
+			reports: []sdk.Report{report("order", sdk.Blue, inventory.Inventory{Groups: consumerInventory("a", false, false).Groups}), reportWithoutInventory(sdk.Green, "books", "legacy")},
+			want:    "unknown subscription orders in group books, removed group legacy", blue: sdk.Lack{Groups: []string{"legacy"}},
 		},
 		"a new job":                {reports: reportsOfBothColors(inventory.Inventory{Jobs: map[string]string{"remind": "hourly"}}, none), want: "added job remind", green: sdk.Lack{Jobs: []string{"order/remind"}}},
 		"a colour without reports": {reports: reportsOfBothColors(consumerInventory("a", false, false), none)[:1]},

@@ -35,7 +35,7 @@ func (d Difference) String() string {
 	text := fmt.Sprintf("%s: %s %s %s", d.Service, d.Change, d.Kind, d.Name)
 	switch {
 	case d.Change == "unknown":
-		text = fmt.Sprintf("%s: cannot compare %s %s: one colour has an older SDK that does not report the message selector", d.Service, d.Kind, d.Name)
+		text = fmt.Sprintf("%s: cannot compare %s %s: one colour does not report the message selector", d.Service, d.Kind, d.Name)
 	case d.Old != "" && d.New != "":
 		text += fmt.Sprintf(" from (%s) to (%s)", d.Old, d.New)
 	case d.Old+d.New != "":
@@ -151,11 +151,7 @@ func (c *Comparison) diffGroups(color sdk.Color) (all []Difference) {
 		if isOld {
 			is = was
 		}
-		d := Difference{Service: is.service, Change: addedOrRemoved(isNew), Kind: "group", Name: strings.TrimPrefix(name, is.service+"/")}
-		if !is.allMembersHaveCurrentSDK && !is.IsBroadcast {
-			d.Refusal = "the consumers have an older SDK and would never leave the group; first release the current SDK with the same consumer groups on both colours"
-		}
-		all = append(all, d)
+		all = append(all, Difference{Service: is.service, Change: addedOrRemoved(isNew), Kind: "group", Name: strings.TrimPrefix(name, is.service+"/")})
 	}
 	return all
 }

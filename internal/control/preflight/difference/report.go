@@ -2,14 +2,13 @@ package difference
 
 import (
 	"maps"
-	"slices"
 
 	"github.com/bluegreen-go/bluegreen/internal/report/inventory"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// ReadInventory returns the inventory of a process. Groups, topics and the names of jobs come from older
-// fields of the report, so they are known for processes without this section too.
+// ReadInventory returns the inventory of a process. Groups, topics and the names of jobs also come from other
+// fields of the report, so they are known for parts without an inventory too.
 func ReadInventory(r *sdk.Report) inventory.Inventory {
 	all := inventory.Inventory{Interfaces: map[string][]string{}, Groups: map[string]inventory.Group{}, Jobs: map[string]string{}, Shards: map[string]int{}}
 	for _, c := range r.Messages.Consumers {
@@ -37,7 +36,3 @@ func ReadInventory(r *sdk.Report) inventory.Inventory {
 	}
 	return all
 }
-
-// hasInventorySection reports whether the SDK of a process writes the section. Such an SDK also follows
-// [sdk.Channel.Lacks].
-func hasInventorySection(r *sdk.Report) bool { return slices.Contains(r.Caps, inventory.Section) }

@@ -28,8 +28,6 @@ type consumerGroup struct {
 	inventory.Group
 
 	service string
-	// allMembersHaveCurrentSDK means that all members follow [sdk.Channel.Lacks].
-	allMembersHaveCurrentSDK bool
 }
 
 type jobKey struct{ service, name string }
@@ -98,7 +96,7 @@ func (c *Comparison) addReport(r *sdk.Report) {
 	if !c.belongsToChannel(id) || c.absentServices[id.Service] {
 		return
 	}
-	if in.IsCut || id.Version == sdk.Guarded || slices.Contains(r.Caps, "rpc") && !hasInventorySection(r) {
+	if in.IsCut || id.Version == sdk.Guarded {
 		c.partlyReportedServices[id.Service] = true
 	}
 	c.addWork(r, in)
@@ -110,10 +108,9 @@ func (c *Comparison) addReport(r *sdk.Report) {
 		name = inventory.QualifyGroup(id.Service, name)
 		all, isKnown := s.groups[name]
 		if !isKnown {
-			all = consumerGroup{inventory.Group{IsBroadcast: g.IsBroadcast, Topics: map[string]inventory.Subscription{}}, id.Service, true}
+			all = consumerGroup{inventory.Group{IsBroadcast: g.IsBroadcast, Topics: map[string]inventory.Subscription{}}, id.Service}
 		}
 		maps.Copy(all.Topics, g.Topics)
-		all.allMembersHaveCurrentSDK = all.allMembersHaveCurrentSDK && hasInventorySection(r)
 		s.groups[name] = all
 	}
 	maps.Copy(s.jobs, jobsOf(id.Service, in))

@@ -27,9 +27,7 @@ type Work struct {
 	IsBroadcast, IsOrdered bool
 	// IsMigrated means that all topics of the group have coloured groups.
 	IsMigrated bool
-	// HasPreparer means that a process can create the coloured groups, so a release can migrate the group.
-	HasPreparer bool
-	// CopiesSettings means that such a process can give them the settings of the base group.
+	// CopiesSettings means that a process can give the coloured groups the settings of the base group.
 	CopiesSettings bool
 	// Processes counts the processes that have the work.
 	Processes sdk.PerColor[int]
@@ -69,7 +67,6 @@ func (c *Comparison) addWork(r *sdk.Report, in inventory.Inventory) {
 				w.IsOrdered, w.CopiesSettings = w.IsOrdered || s.Mode == "ordered", w.CopiesSettings || s.CopiesSettings
 			}
 		}
-		w.HasPreparer = w.HasPreparer || slices.Contains(r.Caps, inventory.GroupStateSection)
 		for _, topic := range g.Topics {
 			w.Units, w.IsMigrated = max(w.Units, topic.Queues), w.IsMigrated && topic.HasColors
 		}

@@ -42,7 +42,7 @@ func forecastFaultDetection(p *plan.Plan, e Estate) (detects message.Message, fo
 	switch {
 	case len(none) == 0:
 	case busiestRate(e) == 0, len(none) == len(e.Channel.Services):
-		found = append(found, newRisk("ramp", riskTooLittleTraffic.New(), remedyMoreTraffic.New(), remedyUpdateSDK.New()))
+		found = append(found, newRisk("ramp", riskTooLittleTraffic.New(), remedyMoreTraffic.New()))
 	default:
 		found = append(found, newRisk("ramp", riskTooLittleServiceTraffic.New(value.Or(none...)), remedyMoreTraffic.New()))
 	}

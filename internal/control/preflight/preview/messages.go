@@ -42,7 +42,6 @@ var (
 	remedyEnableHealth     = message.Declare("remedy.enable-health", "remove \"off: true\" from the health gate")
 	remedyCheckServiceName = message.Declare("remedy.check-service-name", "check the service name; the tolerance is correct if requests enter at that service")
 	remedyMoreTraffic      = message.Declare("remedy.more-traffic", "use larger steps, longer hold times or test traffic")
-	remedyUpdateSDK        = message.Declare("remedy.update-sdk", "processes with an older SDK report no traffic")
 )
 
 // Texts of [Forecast.Detects].

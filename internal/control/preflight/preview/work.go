@@ -22,8 +22,8 @@ var (
 	textAllRuns          = message.Declare("work.all-runs", "all runs from step %d")
 	textAfterRamp        = message.Declare("work.after-ramp", "nothing during the ramp, maybe a part from step %d, all from step %d (%s)")
 	textNotSelected      = message.Declare("work.not-selected", "%s.ramp is off for it")
-	textIndivisibleGroup = message.Declare("work.indivisible-group", "a member uses rmq5 or an SDK before 0.3.0")
-	textIndivisibleJob   = message.Declare("work.indivisible-job", "a process has no coordinator or an SDK before 0.3.0")
+	textIndivisibleGroup = message.Declare("work.indivisible-group", "a member uses rmq5")
+	textIndivisibleJob   = message.Declare("work.indivisible-job", "a process has no coordinator")
 	textMigrates         = message.Declare("work.migrates", "step 1 migrates the group")
 )
 

@@ -54,21 +54,19 @@ func TestMigrationOfAGroupThatIsNotRamped(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for name, caps := range map[string][]string{"rmq5": {inventory.GroupStateSection}, "an SDK before 0.3.0": nil} {
-		e := Estate{Channel: newIdleChannel(p, []string{"order"})}
-		for _, c := range sdk.Colors {
-			sections := map[string][]json.RawMessage{inventory.Section: {json.RawMessage(`{"groups": {"stock": {"topics": {"t": {}}}}}`)}}
-			e.Reports = append(e.Reports, sdk.Report{Identity: sdk.Identity{Service: "order", Color: c}, Caps: caps, Sections: sections})
-		}
-		f, err := Look(p, e)
-		if err != nil {
-			t.Fatal(err)
-		}
-		got, migrates := fmt.Sprint(f.Work, f.Risks), caps != nil
-		for text, want := range map[string]bool{"stock: the messages of its requests from step 5": migrates, "step 1 migrates": migrates, "is not migrated": !migrates} {
-			if strings.Contains(got, text) != want {
-				t.Errorf("%s: got %s, want %q in it: %t", name, got, text, want)
-			}
+	e := Estate{Channel: newIdleChannel(p, []string{"order"})}
+	for _, c := range sdk.Colors {
+		sections := map[string][]json.RawMessage{inventory.Section: {json.RawMessage(`{"groups": {"stock": {"topics": {"t": {}}}}}`)}}
+		e.Reports = append(e.Reports, sdk.Report{Identity: sdk.Identity{Service: "order", Color: c}, Sections: sections})
+	}
+	f, err := Look(p, e)
+	if err != nil {
+		t.Fatal(err)
+	}
+	got := fmt.Sprint(f.Work, f.Risks)
+	for text, want := range map[string]bool{"stock: the messages of its requests from step 5": true, "step 1 migrates": true, "is not migrated": false} {
+		if strings.Contains(got, text) != want {
+			t.Errorf("got %s, want %q in it: %t", got, text, want)
 		}
 	}
 }

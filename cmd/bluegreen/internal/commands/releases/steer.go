@@ -148,11 +148,8 @@ func sendOperatorInput(ctx context.Context, client *session.Client, channel stri
 		}
 		client.Activity.Set("waiting for the process that runs the release", 0)
 		err = r.AwaitTaken(ctx, rec)
-		if unattended, ok := errors.AsType[*release.UnattendedError](err); ok {
+		if _, ok := errors.AsType[*release.UnattendedError](err); ok {
 			fmt.Fprintln(client.Out.Stderr, status.Line(err))
-			if unattended.Unknown {
-				return nil
-			}
 			return exit.ErrorForRelease(rec, err)
 		}
 		return err
