@@ -58,7 +58,8 @@ type wireReport struct {
 	Sections map[string][]json.RawMessage `json:"x,omitempty"`
 	Traffic  float64                      `json:"tr,omitempty"` // two decimals
 
-	FollowsReporting bool `json:"f,omitempty"`
+	FollowsReporting bool   `json:"f,omitempty"`
+	SDK              string `json:"sv,omitempty"`
 }
 
 // wireMessages contains all consumers without a limit: a consumer group migration would miss an
@@ -184,7 +185,7 @@ func marshal(r *sdk.Report) (string, error) {
 		w.Uncoloured = append(w.Uncoloured, wireObservation{truncateText(x.Service), truncateText(x.Address)})
 	}
 	w.Shared, w.Messages = truncateList(r.Shared), toWireMessages(r.Messages)
-	w.Lines, w.FollowsReporting = toWireVersionSets(r.Lines), r.FollowsReporting
+	w.Lines, w.FollowsReporting, w.SDK = toWireVersionSets(r.Lines), r.FollowsReporting, truncateText(r.SDK)
 	w.Sections, w.Traffic = r.Sections, math.Round(r.Traffic*100)/100
 	var b bytes.Buffer
 	e := json.NewEncoder(&b)
@@ -228,7 +229,7 @@ func unmarshal(text string) (sdk.Report, error) {
 		r.Uncoloured = append(r.Uncoloured, sdk.Sighting{Service: x[0], Address: x[1]})
 	}
 	r.Shared, r.Messages = w.Shared, w.Messages.messages()
-	r.Lines, r.FollowsReporting = fromWireVersionSets(w.Lines), w.FollowsReporting
+	r.Lines, r.FollowsReporting, r.SDK = fromWireVersionSets(w.Lines), w.FollowsReporting, w.SDK
 	r.Sections, r.Traffic = w.Sections, w.Traffic
 	return r, nil
 }

@@ -61,6 +61,7 @@ func drawReport(t *rapid.T) sdk.Report {
 		Origin: sdk.Origin(rapid.IntRange(0, 3).Draw(t, "origin")), Index: rapid.Int64().Draw(t, "index"),
 		Problems: drawList(t, "problems"), Caps: drawList(t, "caps"), Leaving: rapid.Bool().Draw(t, "leaving"),
 		Traffic: float64(rapid.IntRange(0, 1e8).Draw(t, "traffic")) / 100,
+		SDK:     rapid.SampledFrom([]string{"", "0.10.0"}).Draw(t, "sdk"),
 	}
 	for i := range rapid.IntRange(0, 32).Draw(t, "channels") {
 		r.Channels = append(r.Channels, sdk.ChannelReport{

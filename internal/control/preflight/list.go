@@ -104,6 +104,11 @@ var processChecks = []Check{{
 	Fault: "The reports of processes cannot be read.", Remedy: "Check Nacos and the rights of the command, or update the command.",
 	WhyNot: "`plan` says that it knows only the file, and each wait lists the error as a blocker.",
 }, {
+	Code: "old-sdk", Find: eachChannel(findOldSDKs), WaivedBy: Forced | ActivatesAnotherTime,
+	Effects: Effects{Lint: Refuse, Plan: Refuse, Begin: Refuse, Drain: Refuse, Open: Refuse, Share: Refuse, Back: Warn},
+	Fault:   "A process has an SDK before 0.9.0. Most such versions show only after the release has begun.", Remedy: "Roll back, and [upgrade it to 0.9.0 first](upgrade.md#from-a-version-before-090).",
+	WhyNot: "A deployed colour is checked when it is opened. The end of a release moves no traffic to new code.",
+}, {
 	Code: "too-few-processes", Find: eachFleet(findTooFewProcesses), Effects: Effects{Lint: Warn, Plan: Wait, Begin: Wait, Back: Warn}, WaivedBy: Forced | ActivatesAnotherTime,
 	Fault: "A colour of a service has no process, or fewer than `replicas`.", Remedy: "Start the processes, or correct the name of the service.",
 	WhyNot: "In an active channel, each wait lists it as the blocker `short`.",

@@ -1,0 +1,61 @@
+package preflight
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/bluegreen-go/bluegreen/internal/control/fleet"
+	"github.com/bluegreen-go/bluegreen/internal/message"
+	"github.com/bluegreen-go/bluegreen/internal/report/outcome"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// oldestSDK is the first version whose reports control understands completely.
+const oldestSDK = "0.9.0"
+
+var (
+	textOldSDK       = message.Declare("risk.old-sdk", "processes of %s have an SDK before %s, such as the one on %s")
+	remedyUpgradeSDK = message.Declare("remedy.upgrade-sdk", "first release the SDK %s there, with the command of that version")
+)
+
+// findOldSDKs finds the processes whose reports a release would misread. It only warns while the new code has a share,
+// because a refusal could then keep users from the old code.
+func findOldSDKs(s *Snapshot, c *Channel) []Finding {
+	var services []string
+	var host string
+	for i := range s.Reports {
+		r := &s.Reports[i]
+		if !r.Leaving && c.reliesOn(r.Identity) && hasOldSDK(r, c.Name) {
+			services, host = append(services, r.Identity.Service), max(host, r.Identity.Host)
+		}
+	}
+	if len(services) == 0 {
+		return nil
+	}
+	slices.Sort(services)
+	return []Finding{{
+		Text:     textOldSDK.New(strings.Join(slices.Compact(services), ", "), oldestSDK, host),
+		Remedy:   remedyUpgradeSDK.New(oldestSDK),
+		IsWaived: c.Release.Stable != sdk.Neutral && c.Share.Of(c.Release.Stable.Other()) > 0,
+	}}
+}
+
+// reliesOn reports whether the release reads the reports of a process. A drained colour counts only when it is opened,
+// so that a deployment can replace its processes.
+func (c *Channel) reliesOn(id sdk.Identity) bool {
+	if !c.Has(id.Service) {
+		return c.IsActive() && c.Concerns(id.Service)
+	}
+	return id.Color == sdk.Neutral || id.Color == c.NewColor || fleet.IsColorServing(c.Channel, id.Color)
+}
+
+// hasOldSDK reports whether a report comes from an SDK before [oldestSDK]. These SDKs and 0.9.0 report no version.
+// Those from 0.3.0 on differ from 0.9.0 only in their counts, which they send while the channel is active.
+func hasOldSDK(r *sdk.Report, channel string) bool {
+	if r.SDK != "" || r.Seq == 0 { // a process that a preview assumes has sent no report
+		return false
+	}
+	of, _ := r.Of(channel)
+	history, err := outcome.Parse(of.Outcomes)
+	return !r.FollowsReporting || of.Outcomes != "" && err == nil && !history.CountsDelivery
+}

@@ -1,0 +1,60 @@
+package preflight
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/bluegreen-go/bluegreen/internal/report/outcome"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// reportOfVersion returns the report of a blue process with the marks that a version of the SDK sends in a release.
+func reportOfVersion(service, version string) sdk.Report {
+	history := outcome.History{CountsOuter: version != "0.2.0", CountsDelivery: version == "0.9.0" || version == "0.10.0"}
+	r := sdk.Report{
+		Identity: sdk.Identity{Service: service, Color: sdk.Blue, Host: "h1"}, Seq: 1, FollowsReporting: version != "0.2.0",
+		Channels: []sdk.ChannelReport{{Channel: "shop", Outcomes: history.Text()}},
+	}
+	if version == "0.10.0" {
+		r.SDK = version
+	}
+	return r
+}
+
+func TestOldSDKStopsAReleaseOnlyBeforeTrafficMoves(t *testing.T) {
+	drainBlue := func(s *Snapshot, c *Channel) { c.Stage.Blue, c.Share.Blue, c.Release.Stable = sdk.Out, 0, sdk.Green }
+	for name, tt := range map[string]struct {
+		service, version string
+		at               Moment
+		edit             func(*Snapshot, *Channel)
+		want             Effect
+	}{
+		"the present version":  {"order", "0.10.0", Drain, nil, None},
+		"0.9.0":                {"order", "0.9.0", Drain, nil, None},
+		"0.8.0 in a drain":     {"order", "0.8.0", Drain, nil, Refuse},
+		"0.8.0 in a share":     {"order", "0.8.0", Share, nil, Refuse},
+		"0.9.0 without counts": {"order", "0.9.0", Begin, func(s *Snapshot, _ *Channel) { s.Reports[0].Channels = nil }, None},
+		"0.2.0 without counts": {"order", "0.2.0", Begin, func(s *Snapshot, c *Channel) { s.Reports[0].Channels, c.State = nil, sdk.Idle }, Refuse},
+		"a caller":             {"gateway", "0.8.0", Drain, nil, Refuse},
+		"an unrelated service": {"mail", "0.8.0", Drain, func(_ *Snapshot, c *Channel) { c.Reporting = &sdk.Reporting{Unrelated: []string{"mail"}} }, None},
+		"a drained colour":     {"order", "0.8.0", Share, drainBlue, None},
+		"its opening":          {"order", "0.8.0", Open, func(s *Snapshot, c *Channel) { drainBlue(s, c); c.NewColor = sdk.Blue }, Refuse},
+		"new code has a share": {"order", "0.8.0", Share, func(_ *Snapshot, c *Channel) { c.Release.Stable = sdk.Green }, Warn},
+		"the way back":         {"order", "0.8.0", Drain, func(s *Snapshot, _ *Channel) { s.IsWayBack = true }, Warn},
+		"--force":              {"order", "0.8.0", Drain, func(s *Snapshot, _ *Channel) { s.Waivers = Forced }, Warn},
+	} {
+		c := &Channel{Channel: &sdk.Channel{Name: "shop", Services: []string{"order"}, State: sdk.Active, Stage: sdk.Both(sdk.Full), Share: sdk.Both(1)}}
+		s := &Snapshot{Channels: []*Channel{c}, Reports: []sdk.Report{reportOfVersion(tt.service, tt.version)}}
+		if tt.edit != nil {
+			tt.edit(s, c)
+		}
+		all, got := Run(s, tt.at), Finding{}
+		if i := slices.IndexFunc(all, func(f Finding) bool { return f.Code == "old-sdk" }); i >= 0 {
+			got = all[i]
+		}
+		if want := tt.service + " have an SDK before 0.9.0, such as the one on h1"; got.Effect != tt.want || tt.want != None && !strings.Contains(got.String(), want) {
+			t.Errorf("%s: got the effect %d and %q, want %d and %q", name, got.Effect, got, tt.want, want)
+		}
+	}
+}
