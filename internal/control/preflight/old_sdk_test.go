@@ -11,7 +11,7 @@ import (
 
 // reportOfVersion returns the report of a blue process with the marks that a version of the SDK sends in a release.
 func reportOfVersion(service, version string) sdk.Report {
-	history := outcome.History{CountsOuter: version != "0.2.0", CountsDelivery: version == "0.9.0" || version == "0.10.0"}
+	history := outcome.History{CountsDelivery: version == "0.9.0" || version == "0.10.0"}
 	r := sdk.Report{
 		Identity: sdk.Identity{Service: service, Color: sdk.Blue, Host: "h1"}, Seq: 1, FollowsReporting: version != "0.2.0",
 		Channels: []sdk.ChannelReport{{Channel: "shop", Outcomes: history.Text()}},
