@@ -32,7 +32,7 @@ const (
 
 var moments = []string{"lint", "plan", "begin", "drain", "deployed", "open", "share", "finish", "back"}
 
-// readEffects returns the cells of each check by moment. A test of package setup keeps the page equal to the list.
+// readEffects returns the cells of each check by moment. A test of package preflight keeps the page equal to the list.
 func readEffects(t *testing.T) map[string]map[string]string {
 	t.Helper()
 	text, err := os.ReadFile("../../internal/control/preflight/effects.md")

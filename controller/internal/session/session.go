@@ -1,5 +1,5 @@
 // Package session connects one Channel object to Nacos. It reads the state of the channel there, and
-// runs its release in the background with the runner of package run.
+// runs its release in the background with the runner of package release.
 //
 // A session keeps nothing that a new process needs: another controller continues from Nacos and
 // Kubernetes alone.

@@ -7,7 +7,7 @@ import (
 )
 
 // Condition is the kind of a [Gate] with its settings: a [Command], a [URL], or a pointer to a
-// [Query], [ErrorLogs], [Headroom], [Split], [Health], [WarmUp] or [Score]. Package gate evaluates
+// [Query], [ErrorLogs], [Headroom], [Split], [Health], [WarmUp] or [Score]. Package verdict evaluates
 // it.
 type Condition interface {
 	settings

@@ -39,7 +39,7 @@ type Deploy struct {
 }
 
 // Method is the kind of a deployment: a [Command], a [URL], [ByHand] or a pointer to a [Controller].
-// Package run executes it.
+// Package release executes it.
 type Method interface{ settings }
 
 // ByHand is the [Method] in which an operator deploys.

@@ -14,4 +14,4 @@
 // neither clock nor network.
 package release
 
-// Files: loop.go has the loop of Runner.Run, and states.md shows the states. The internal packages do the steps.
+// Files: loop.go has the loop of Runner.Run, and states.md shows the states. README.md has the packages that do the steps.

@@ -3,7 +3,7 @@
 //
 // An [Evaluator] collects the data. [Number], [Compare], [Logs], [Headroom], [Split], [Uptime] and
 // [Total] are pure functions that turn the data into an [Answer]. [Judge] is the pure function that
-// compares the new code with the old. Package run decides how often a gate is checked, how many
+// compares the new code with the old. Package release decides how often a gate is checked, how many
 // failures it tolerates, and the consequences.
 package verdict
 

@@ -37,8 +37,7 @@ func NewAuthenticator(c Config) *Authenticator {
 	return a
 }
 
-// StartSecret returns the secret of the token that the panel has created at its start. That token makes its owner an
-// admin until the panel closes. StartToken returns "" if the panel has [WithTokens], [WithLogin] or [WithoutLogin].
+// StartSecret returns the secret of the token that [NewAuthenticator] has created, or "".
 func (a *Authenticator) StartSecret() string { return a.startSecret }
 
 // IsLoginDisabled reports whether the panel is open, and has neither tokens nor a provider. It then serves every

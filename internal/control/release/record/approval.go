@@ -32,7 +32,7 @@ func (r *Record) ApprovedServices() []string {
 }
 
 // Unapproved returns those of the services that no author of the plan has approved for its deploy.command or
-// deploy.url; see [WithApprovalOf]. It returns nil if the plan has neither field. The record may be nil.
+// deploy.url; see release.WithApprovalOf. It returns nil if the plan has neither field. The record may be nil.
 func (r *Record) Unapproved(services []string) []string {
 	if r == nil || !r.HasScript() {
 		return nil

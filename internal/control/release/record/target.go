@@ -8,7 +8,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// Deployment describes one call of a [Deployer].
+// Deployment describes one call of a deployer.
 type Deployment struct {
 	Channel string    `json:"channel"`
 	Release string    `json:"release"`

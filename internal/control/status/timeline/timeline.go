@@ -1,6 +1,6 @@
-// Package timeline is for tools that show a release: what happens now, how users fare, how long
-// the rest takes, and what an operator should do. It has only values. The pure functions run.Preview and
-// run.Record.Timeline compute them, and status.Board has the timeline of a running release.
+// Package timeline describes a release for all displays: what happens now, how users fare, how long
+// the rest takes, and what an operator should do. [Of] and [Preview] compute that without I/O or a clock, and
+// status.Board has the timeline of a running release.
 //
 // Texts have the type [message.Message]. Its method String returns the English text, and IsZero reports whether it is empty.
 package timeline

@@ -47,7 +47,7 @@ const (
 	Unrelated
 )
 
-// The values of [Signal.Measure]. The type Finding of package gate describes them.
+// The values of [Signal.Measure]. The type Finding of package verdict describes them.
 const (
 	Answer     = "answer"
 	Outcome    = "outcome"
