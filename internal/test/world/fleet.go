@@ -31,6 +31,7 @@ type host struct {
 
 	installed     atomic.Value            // the version of its next process
 	process       atomic.Pointer[process] // the last one
+	nextBoot      atomic.Pointer[string]  // the boot ID of its next process; nil: a new one
 	isRemoved     atomic.Bool
 	wasCut        atomic.Bool // from Nacos; its next process may begin with outdated rules
 	startBlockers atomic.Int64
@@ -103,6 +104,9 @@ func (w *world) supervise(h *host) {
 		}
 		if w.canStart(h, version) {
 			p := w.newProcess(h, version)
+			if boot := h.nextBoot.Swap(nil); boot != nil {
+				p.boot = *boot
+			}
 			h.process.Store(p)
 			w.tasks.Go(p.run)
 			<-p.ctx.Done()

@@ -133,6 +133,13 @@ func Run(t *testing.T, command Command, s Story, seed uint64) (result Result) {
 	if err := s.validate(); err != nil {
 		t.Fatal(err)
 	}
+	runInBubble(t, &world{Story: s, runCommand: command}, seed, func(_ *testing.T, w *world) { result = w.run() })
+	return result
+}
+
+// runInBubble gives a world its folder and the network, and calls f on the virtual clock.
+func runInBubble(t *testing.T, w *world, seed uint64, f func(*testing.T, *world)) {
+	t.Helper()
 	dir, err := os.MkdirTemp("/dev/shm", "bluegreen-world-") // on a disk, the last-good files take a tenth of the time
 	if err != nil {
 		dir, err = os.MkdirTemp("", "bluegreen-world-")
@@ -141,15 +148,15 @@ func Run(t *testing.T, command Command, s Story, seed uint64) (result Result) {
 		t.Fatal(err)
 	}
 	defer func() { _ = os.RemoveAll(dir) }()
-	w := &world{Story: s, runCommand: command, dir: dir, random: random{source: rand.New(rand.NewPCG(seed, 2))}}
+	w.dir, w.random.source = dir, rand.New(rand.NewPCG(seed, 2))
 	install(w)
-	defer watchClock(fmt.Sprintf("seed %d: %v", seed, s))()
-	replay.Test(t, seed, func(*testing.T) { result = w.run() })
-	return result
+	defer watchClock(fmt.Sprintf("seed %d: %v", seed, w.Story))()
+	replay.Test(t, seed, func(t *testing.T) { f(t, w) })
 }
 
-func (w *world) run() Result {
-	ctx, end := context.WithCancel(context.Background())
+// begin starts the models without any host. The function end stops all commands and processes, and waits for them.
+func (w *world) begin() (end func()) {
+	ctx, cancel := context.WithCancel(context.Background())
 	w.ctx, w.appliedAt = ctx, time.Now().Add(bootTime+idleTime+leadTime+w.previewTime())
 	w.record.Store(&record.Record{})
 	w.rules.Store(&sdk.Channel{})
@@ -158,6 +165,15 @@ func (w *world) run() Result {
 	w.schedule.moments = map[string]time.Duration{}
 	w.wishes = wishes{plans: []map[string]string{w.firstLines()}, patched: map[string]bool{}, requested: map[group][]string{}}
 	w.addWorkloads()
+	return func() {
+		cancel()
+		w.awaitTasks()
+		time.Sleep(15 * time.Minute) // synctest fails the test for a goroutine that is left after this
+	}
+}
+
+func (w *world) run() Result {
+	end := w.begin()
 	w.startFleet()
 	time.Sleep(bootTime)
 	w.command("channel", "create", channelName, "--services", strings.Join(w.servicesOf(w.programOf(oldVersion)), ","))
@@ -171,7 +187,7 @@ func (w *world) run() Result {
 		w.tasks.Go(w.superviseGuard)
 	}
 	time.Sleep(time.Until(w.appliedAt) - leadTime - w.previewTime())
-	load, stopLoad := context.WithCancel(ctx)
+	load, stopLoad := context.WithCancel(w.ctx)
 	w.traffic = load
 	if w.Application != nil {
 		w.tasks.Go(func() { w.sendVisits(load) })
@@ -203,8 +219,6 @@ func (w *world) run() Result {
 	result.Footprints = footprints
 	withLock(&w.auditor.mu, func() { result.Audit = w.auditor.result })
 	end()
-	w.awaitTasks()
-	time.Sleep(15 * time.Minute) // synctest fails the test for a goroutine that is left after this
 	return result
 }
 

@@ -34,7 +34,7 @@ func TestMain(m *testing.M) {
 	flag.Parse()
 	selection := flag.Lookup("test.run").Value
 	if selection.String() == "" {
-		_ = selection.Set("^TestQuickStories$") // the others need the replay of make stories
+		_ = selection.Set("^(TestQuickStories|TestStoredData)$") // the others need the replay of make stories
 	}
 	if *seedsFlag > 0 {
 		if err := judgeRates(context.Background(), selection.String()); err != nil {
