@@ -16,6 +16,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/cli"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/exit"
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 )
 
 func TestSuggestions(t *testing.T) {
@@ -166,7 +167,7 @@ func TestMistypedChannel(t *testing.T) {
 }
 
 func TestWarningWithoutChannel(t *testing.T) {
-	if got := (store.Warned{Text: "index: trying again"}).String(); got != "warning: index: trying again" {
+	if got := (store.Warned{Text: message.Text("index: trying again")}).String(); got != "warning: index: trying again" {
 		t.Errorf("got %q", got)
 	}
 }

@@ -112,7 +112,7 @@ func (w *testCluster) awaitOverrideReported(t *testing.T, n *dubbotest.Node, boo
 		_, err := w.store.WaitConverged(t.Context(), channelName, time.Millisecond)
 		wait, ok := errors.AsType[*store.WaitError](err)
 		return ok && slices.ContainsFunc(wait.Holds, func(h fleet.Blocker) bool {
-			return h.Kind == fleet.KindBlind && h.Boot == boot && strings.Contains(h.Detail, "overridden")
+			return h.Kind == fleet.KindBlind && h.Boot == boot && strings.Contains(h.Detail.String(), "overridden")
 		})
 	})
 	w.logf("console: %q noticed and named within %.1f s", drift, time.Since(from).Seconds())

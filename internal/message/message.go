@@ -100,3 +100,12 @@ func joinMessages(pair Format, messages []Message) (joined Message) {
 	}
 	return joined
 }
+
+// Redact returns the message after hide has edited its text. If hide changes the text, the result has no code, because
+// the arguments would still contain the hidden part.
+func (m Message) Redact(hide func(string) string) Message {
+	if hidden := hide(m.text); hidden != m.text {
+		return Text(hidden)
+	}
+	return m
+}

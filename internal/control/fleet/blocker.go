@@ -29,26 +29,19 @@ const (
 // Blocker is one reason why a wait is not over. Host, PID and Boot are empty if it is not about a
 // single process.
 type Blocker struct {
-	Kind    BlockerKind `json:"kind"`
-	Service string      `json:"service,omitempty"`
-	Color   sdk.Color   `json:"color,omitempty"`
-	Host    string      `json:"host,omitempty"`
-	PID     int         `json:"pid,omitempty"`
-	Boot    string      `json:"boot,omitempty"`
-	Detail  string      `json:"detail,omitempty"`
-
-	detail message.Message // Detail with its code
+	Kind    BlockerKind     `json:"kind"`
+	Service string          `json:"service,omitempty"`
+	Color   sdk.Color       `json:"color,omitempty"`
+	Host    string          `json:"host,omitempty"`
+	PID     int             `json:"pid,omitempty"`
+	Boot    string          `json:"boot,omitempty"`
+	Detail  message.Message `json:"detail,omitzero"`
 }
 
 // NewBlocker returns a blocker about a process, or about a colour of a service.
 func NewBlocker(id sdk.Identity, kind BlockerKind, details ...message.Message) Blocker {
-	detail := message.Join(details...)
-	return Blocker{kind, id.Service, id.Color, id.Host, id.PID, id.Boot, detail.String(), detail}
+	return Blocker{kind, id.Service, id.Color, id.Host, id.PID, id.Boot, message.Join(details...)}
 }
-
-// Message returns Detail in the form that the panel translates. The message has no code if the
-// blocker was decoded from JSON.
-func (b Blocker) Message() message.Message { return b.detail.OrText(b.Detail) }
 
 // String returns the process, the kind and the details on one line.
 func (b Blocker) String() string {
@@ -59,7 +52,7 @@ func (b Blocker) String() string {
 	if b.Boot != "" {
 		subject += fmt.Sprintf(" %s:%d [%s]", b.Host, b.PID, b.Boot)
 	}
-	parts := []string{subject, string(b.Kind), b.Detail}
+	parts := []string{subject, string(b.Kind), b.Detail.String()}
 	return strings.Join(slices.DeleteFunc(parts, func(s string) bool { return s == "" }), " ")
 }
 
@@ -67,7 +60,7 @@ func (b Blocker) String() string {
 func SortBlockers(blockers []Blocker) []Blocker {
 	slices.SortFunc(blockers, func(a, b Blocker) int {
 		return cmp.Or(cmp.Compare(a.Service, b.Service), cmp.Compare(a.Color, b.Color),
-			cmp.Compare(a.Boot, b.Boot), cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Detail, b.Detail))
+			cmp.Compare(a.Boot, b.Boot), cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Detail.String(), b.Detail.String()))
 	})
 	return blockers
 }

@@ -1,19 +1,16 @@
 package fleet
 
-import (
-	"github.com/bluegreen-go/bluegreen/internal/message"
-	"github.com/bluegreen-go/bluegreen/sdk"
-)
+import "github.com/bluegreen-go/bluegreen/internal/message"
 
 var (
 	textSubjectAndDetail = message.Declare("blocker.about", "%s %s")
 	textMoreBlockers     = message.Declare("blocker.more", "and %d more")
 )
 
-// Describe returns the text of [Blocker.String] in the form that the panel translates.
+// Describe returns the text of [Blocker.String] as a message.
 func Describe(b Blocker) message.Message {
-	detail := b.Message()
-	b.Detail = ""
+	detail := b.Detail
+	b.Detail = message.Message{}
 	head := b.String() // ends with the kind, which is a code in all languages
 	if detail.IsZero() {
 		return message.Text(head)
@@ -32,12 +29,7 @@ func DescribeEach(blockers []Blocker, limit int) (parts []message.Message) {
 	return parts
 }
 
-// DescribeAll returns the text of [Summarize] in the form that the panel translates.
+// DescribeAll returns the text of [Summarize] as a message.
 func DescribeAll(blockers []Blocker) message.Message {
 	return message.Join(DescribeEach(blockers, maxBlockersInSummary)...)
-}
-
-// WithDetail returns a copy of a blocker with another detail.
-func WithDetail(b Blocker, detail message.Message) Blocker {
-	return NewBlocker(sdk.Identity{Service: b.Service, Color: b.Color, Host: b.Host, PID: b.PID, Boot: b.Boot}, b.Kind, detail)
 }

@@ -106,7 +106,7 @@ func findTooFewProcesses(s *Snapshot, c *Channel) (all []Finding) {
 		case slices.Contains(lacking, sdk.Identity{Service: b.Service, Color: b.Color}):
 			f.Text, f.Remedy = textColorWithoutProcess.New(color, b.Service, message.Color(b.Color.Other())), remedyStartProcess.New(b.Color, b.Service)
 		default:
-			f.Text, f.Remedy = textAboutService.New(b.Service, color, b.Message()), remedyStartOrReplicas.New()
+			f.Text, f.Remedy = textAboutService.New(b.Service, color, b.Detail), remedyStartOrReplicas.New()
 		}
 		all = append(all, f)
 	}

@@ -25,7 +25,7 @@ func describeRegistryBlockers(s *Snapshot, blockers []fleet.Blocker, remedy mess
 		return nil
 	}
 	for _, b := range fleet.SortBlockers(blockers) {
-		all = append(all, Finding{Text: textAboutService.New(b.Service, message.Color(b.Color), b.Message()), Remedy: remedy.New(), Blockers: []fleet.Blocker{b}})
+		all = append(all, Finding{Text: textAboutService.New(b.Service, message.Color(b.Color), b.Detail), Remedy: remedy.New(), Blockers: []fleet.Blocker{b}})
 	}
 	return all
 }

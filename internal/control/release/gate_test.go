@@ -10,6 +10,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/plan"
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/control/verdict"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 )
 
 // scriptedChecker is a checker that returns the given verdicts first and passes afterwards.
@@ -24,7 +25,7 @@ func (a *scriptedChecker) Check(_ context.Context, g *plan.Gate, s verdict.Subje
 	if left := a.verdictsByGate[g.Name]; len(left) > 0 {
 		next, a.verdictsByGate[g.Name] = left[0], left[1:]
 	}
-	return verdict.Answer{Verdict: next, Text: fmt.Sprint("said ", next)}
+	return verdict.Answer{Verdict: next, Text: message.Text(fmt.Sprint("said ", next))}
 }
 
 const gatedPlan = shopPlan + `

@@ -12,6 +12,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/release/gates"
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/control/verdict"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -86,7 +87,7 @@ type slowChecker struct{}
 func (slowChecker) Check(ctx context.Context, g *plan.Gate, _ verdict.Subject) verdict.Answer {
 	if g.Name == "errors" {
 		<-ctx.Done()
-		return verdict.Answer{Verdict: verdict.NoAnswer, Text: ctx.Err().Error()}
+		return verdict.Answer{Verdict: verdict.NoAnswer, Text: message.OfError(ctx.Err())}
 	}
 	return verdict.Answer{}
 }

@@ -28,10 +28,10 @@ func (s *session) report(ctx context.Context, snapshot *checks.Snapshot, decisio
 			s.runner.eventObserver(e)
 		}
 	case harm != "":
-		s.Gates.Report(rec, rec.HealthGate().Name, verdict.Answer{Verdict: verdict.Fails, Text: harm})
+		s.Gates.Report(rec, rec.HealthGate().Name, verdict.Answer{Verdict: verdict.Fails, Text: decision.Harm.Message()})
 		s.Lease.RecordGate(rec.HealthGate().Name, verdict.Answer{}, false) // harm is no wait
 	case decision.Input == record.Shift && !decision.Why.IsZero():
-		s.Gates.Report(rec, rec.HealthGate().Name, verdict.Answer{Verdict: verdict.NoData, Text: decision.Why.String(), ChangesShare: true})
+		s.Gates.Report(rec, rec.HealthGate().Name, verdict.Answer{Verdict: verdict.NoData, Text: decision.Why, ChangesShare: true})
 	}
 	s.Notifier.AbsentServices(rec, snapshot.Fleet.Rules, snapshot.Fleet.Reports)
 	s.Notifier.Faults(rec, snapshot.Fleet.Faults)

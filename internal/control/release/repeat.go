@@ -135,8 +135,8 @@ func dependsOnEnvironment(command string) bool {
 // whyNotInForce says what has changed since the release was completed; "" if nothing has.
 func whyNotInForce(rec *record.Record, st *store.Status, documents []ConfigPreview) string {
 	switch {
-	case st.Unreadable != "":
-		return "it is unknown which code runs now: " + st.Unreadable
+	case !st.Unreadable.IsZero():
+		return "it is unknown which code runs now: " + st.Unreadable.String()
 	case st.Channel.IsActive() || st.Channel.Release.ID != rec.Release():
 		return "a manual release has followed"
 	}

@@ -75,7 +75,7 @@ func newRefusal(channel string, found preflight.Findings) error {
 
 // newRuleError returns an error that wraps a [transition.RuleError], and keeps the codes of the findings.
 func newRuleError(channel string, rule transition.Rule, refusals preflight.Findings) error {
-	return message.Error(textRefused.New(channel, refusals.Message()), &transition.RuleError{Channel: channel, Rule: rule, Detail: refusals.String()})
+	return message.Error(textRefused.New(channel, refusals.Message()), &transition.RuleError{Channel: channel, Rule: rule, Detail: refusals.Message()})
 }
 
 // BeginPreview says whether a release would begin. It would if Refusals and Waits are empty.

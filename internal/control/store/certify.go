@@ -58,7 +58,7 @@ func (d *drain) Certify(ctx context.Context) (*Certificate, error) {
 		if len(blockers) == 0 {
 			return d.issueCertificate(ctx, out, op.Settings.QuietTime)
 		}
-		op.Settings.Emit(Restarted{Channel: op.Doc.Name, What: "quiet time of " + color.String(), Why: blockers})
+		op.Settings.Emit(Restarted{Channel: op.Doc.Name, What: waitQuietTime.New(message.Color(color)), Why: blockers})
 		if elapsed() < op.Settings.Timeout {
 			continue
 		}
@@ -66,7 +66,7 @@ func (d *drain) Certify(ctx context.Context) (*Certificate, error) {
 			op.ForcedWaits = append(op.ForcedWaits, "quiet time: "+fleet.Summarize(blockers))
 			return d.issueCertificate(ctx, out, op.Settings.QuietTime)
 		}
-		return nil, &WaitError{Channel: op.Doc.Name, What: color.String() + " to stay quiet", Revision: op.Doc.Revision, After: elapsed(), Holds: blockers}
+		return nil, &WaitError{Channel: op.Doc.Name, What: waitQuiet.New(message.Color(color)), Revision: op.Doc.Revision, After: elapsed(), Holds: blockers}
 	}
 }
 
@@ -80,7 +80,7 @@ func awaitQuietTime(ctx context.Context, op *operation, color sdk.Color, out int
 	purpose := msgQuietTime.New(message.Color(color))
 	op.AnnounceDelay(purpose, op.Settings.QuietTime)
 	for began, until := time.Now(), time.Now().Add(op.Settings.QuietTime); time.Now().Before(until); {
-		op.EmitProgress(purpose.String(), time.Since(began), op.Settings.QuietTime, nil)
+		op.EmitProgress(purpose, time.Since(began), op.Settings.QuietTime, nil)
 		if !pause.For(ctx, min(op.Settings.PollInterval, time.Until(until))) {
 			return nil, context.Cause(ctx)
 		}

@@ -31,7 +31,7 @@ func (c Configs) AwaitApplied(ctx context.Context, color sdk.Color, names, mustB
 	}
 	ctx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
-	err = op.WithoutForce().Await(ctx, "configuration on "+color.String(), op.Settings.Timeout, func(r *roster.Roster) (blockers []fleet.Blocker) {
+	err = op.WithoutForce().Await(ctx, waitConfig.New(message.Color(color)), op.Settings.Timeout, func(r *roster.Roster) (blockers []fleet.Blocker) {
 		var failed []fleet.Blocker
 		isRead := map[appconfig.Name]bool{}
 		for id, reader := range r.ConfigReaders(op.Doc.Channel, color) {
@@ -69,7 +69,7 @@ func (c Configs) AwaitOriginals(ctx context.Context, replaced []appconfig.Versio
 	if err != nil {
 		return err
 	}
-	return op.Await(ctx, "original configuration", op.Settings.Timeout, func(r *roster.Roster) (blockers []fleet.Blocker) {
+	return op.Await(ctx, waitOriginalConfig.New(), op.Settings.Timeout, func(r *roster.Roster) (blockers []fleet.Blocker) {
 		for _, color := range colors {
 			for id, reader := range r.ConfigReaders(op.Doc.Channel, color) {
 				if slices.Contains(replaced, appconfig.Version{Name: reader.Name, Hash: reader.Original}) {
@@ -87,11 +87,11 @@ func (c Configs) AwaitCapacity(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return op.Await(ctx, "capacity", op.Settings.Timeout, func(*roster.Roster) []fleet.Blocker {
+	return op.Await(ctx, waitCapacity.New(), op.Settings.Timeout, func(*roster.Roster) []fleet.Blocker {
 		var capacity appconfig.Capacity
 		text, err := c.storage.backend.Load(ctx, catalog.Capacity+c.channel)
 		if err = errors.Join(err, yaml.Unmarshal([]byte(text), &capacity)); err != nil {
-			return []fleet.Blocker{{Kind: fleet.KindUnreadable, Detail: err.Error()}}
+			return []fleet.Blocker{{Kind: fleet.KindUnreadable, Detail: message.OfError(err)}}
 		}
 		if capacity.Controller == "" || capacity.ScaledFor == op.Doc.Release.ID {
 			return nil

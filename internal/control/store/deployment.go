@@ -64,7 +64,7 @@ func (s *Store) WaitDeployed(ctx context.Context, channel string, color sdk.Colo
 		allowCertifiedToDisappear(ctx, op, CertifiedBootIDs(cert))
 	}
 	w := &deploymentWait{Deployment: d, op: op, color: color, cert: cert}
-	if err := op.AwaitDeployment(ctx, "the deployed code on "+color.String(), w.blockers, w.facts); err != nil {
+	if err := op.AwaitDeployment(ctx, waitDeployed.New(message.Color(color)), w.blockers, w.facts); err != nil {
 		return op.Doc, err
 	}
 	for _, text := range w.warnings {
@@ -184,7 +184,7 @@ func allowCertifiedToDisappear(ctx context.Context, op *operation, old map[strin
 func AwaitReadyToOpen(ctx context.Context, op *operation, color sdk.Color, d Deployment) error {
 	want := fleet.Deployment{Services: d.Services, Version: d.Version, Versions: d.Versions, ColorToMatch: d.Like, OptionalServices: d.Optional, DescribeShortage: func(string, int, int) message.Message { return message.Message{} }}
 	want.IsUnchanged = op.Settings.IsUnchanged
-	return op.Await(ctx, "converged", op.Settings.Timeout, func(r *roster.Roster) []fleet.Blocker {
+	return op.Await(ctx, waitConverged.New(), op.Settings.Timeout, func(r *roster.Roster) []fleet.Blocker {
 		blockers := op.ConvergenceBlockers(r)
 		if d.IsUnchanged { // an abort must get its colour back in any case
 			return blockers

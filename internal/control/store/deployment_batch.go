@@ -126,7 +126,7 @@ func (s *Store) NextBatch(ctx context.Context, channel string, color sdk.Color, 
 	allowCertifiedToDisappear(ctx, op, search.certifiedBootIDs)
 	waits, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
-	err = op.AwaitDeployment(waits, "next batch of "+color.String(), func(r *roster.Roster) []fleet.Blocker {
+	err = op.AwaitDeployment(waits, waitNextBatch.New(message.Color(color)), func(r *roster.Roster) []fleet.Blocker {
 		search.update(r)
 		if search.fatalErr != nil {
 			stop(search.fatalErr)

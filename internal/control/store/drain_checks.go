@@ -9,6 +9,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/fleet/roster"
 	"github.com/bluegreen-go/bluegreen/internal/control/store/certificate"
 	"github.com/bluegreen-go/bluegreen/internal/control/store/transition"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/wait/backoff"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -82,9 +83,9 @@ func (d *drain) awaitTwoDrainChecks(ctx context.Context, limit time.Duration) er
 			return nil
 		}
 		d.firstCheck = nil
-		op.Settings.Emit(Restarted{Channel: name, What: "drain check of " + color.String(), Why: blockers})
+		op.Settings.Emit(Restarted{Channel: name, What: waitDrainCheck.New(message.Color(color)), Why: blockers})
 		if elapsed() >= limit && !op.Settings.Force {
-			return &WaitError{Channel: name, What: color.String() + " to finish its work", Revision: op.Doc.Revision, After: elapsed(), Holds: blockers}
+			return &WaitError{Channel: name, What: waitFinishWork.New(message.Color(color)), Revision: op.Doc.Revision, After: elapsed(), Holds: blockers}
 		}
 	}
 }
@@ -118,7 +119,7 @@ func awaitNoRequestsInFlight(ctx context.Context, op *operation, color sdk.Color
 		if !isLast {
 			sub = op.WithoutForce()
 		}
-		err := sub.Await(ctx, color.String()+" silent", wait, func(r *roster.Roster) []fleet.Blocker {
+		err := sub.Await(ctx, waitSilent.New(message.Color(color)), wait, func(r *roster.Roster) []fleet.Blocker {
 			return append(fleet.SortBlockers(r.ConvergenceBlockers(ToFleetDocument(op.Doc), op.RequiredProcesses)), fleet.SortBlockers(r.RoutedInFlightBlockers(op.Doc.Name, color))...)
 		})
 		w, isWait := errors.AsType[*WaitError](err)

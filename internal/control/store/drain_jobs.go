@@ -9,6 +9,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/fleet"
 	"github.com/bluegreen-go/bluegreen/internal/control/fleet/roster"
 	"github.com/bluegreen-go/bluegreen/internal/control/store/certificate"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/wait/backoff"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -30,7 +31,7 @@ func (d *drain) awaitRunningJobs(ctx context.Context) error {
 	op.Roster.WithLock(func(r *roster.Roster) { findRuns(r) })
 	intervals := backoff.Policy{First: firstRefreshInterval(op), Max: maxJobRefreshInterval}.Start()
 	for began, hasWarned := time.Now(), false; len(running) > 0 && !op.Settings.Force; {
-		if err := op.Await(ctx, "the end of the job runs on "+d.color.String(), intervals.Next(), findRuns); !isTimeout(err) {
+		if err := op.Await(ctx, waitJobRuns.New(message.Color(d.color)), intervals.Next(), findRuns); !isTimeout(err) {
 			return err
 		}
 		if !hasWarned && time.Since(began) >= op.Settings.Timeout {
@@ -48,7 +49,7 @@ func (d *drain) awaitRunningJobs(ctx context.Context) error {
 // if there is none. Their processes report the end by themselves.
 func AwaitFinishingJobs(ctx context.Context, op *operation, color sdk.Color, services []string) error {
 	for {
-		err := op.WithoutForce().Await(ctx, "the end of the job runs on "+color.String(), maxJobRefreshInterval, func(r *roster.Roster) []fleet.Blocker {
+		err := op.WithoutForce().Await(ctx, waitJobRuns.New(message.Color(color)), maxJobRefreshInterval, func(r *roster.Roster) []fleet.Blocker {
 			return slices.DeleteFunc(fleet.SortBlockers(certificate.FinishingJobBlockers(r.Roster, op.Doc.Channel, color)), func(b fleet.Blocker) bool {
 				return op.Settings.Force || len(services) > 0 && !slices.Contains(services, b.Service)
 			})

@@ -7,6 +7,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/internal/control/fleet"
 	"github.com/bluegreen-go/bluegreen/internal/control/store/certificate"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/wait/pause"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -63,7 +64,7 @@ func (s *Store) WaitDrained(ctx context.Context, channel string, color sdk.Color
 		}
 		if s.settings.ProgressInterval > 0 && time.Since(progressAt) >= s.settings.ProgressInterval {
 			progressAt = time.Now()
-			s.settings.Emit(Progress{Channel: channel, What: color.String() + " is " + DescribeStage(doc, color), After: after, Limit: s.settings.Timeout, Holds: remainingWork(ctx, s, doc, color)})
+			s.settings.Emit(Progress{Channel: channel, What: waitStage.New(message.Color(color), DescribeStage(doc, color)), After: after, Limit: s.settings.Timeout, Holds: remainingWork(ctx, s, doc, color)})
 		}
 		if !pause.For(ctx, s.settings.PollInterval) {
 			return nil, context.Cause(ctx)
@@ -87,7 +88,7 @@ func DescribeStage(doc Doc, color sdk.Color) string {
 func remainingWork(ctx context.Context, s *Store, doc Doc, color sdk.Color) []fleet.Blocker {
 	reports, err := s.ChannelReports(ctx, doc.Channel)
 	if err != nil {
-		return []fleet.Blocker{{Kind: fleet.KindUnreadable, Detail: err.Error()}}
+		return []fleet.Blocker{{Kind: fleet.KindUnreadable, Detail: message.OfError(err)}}
 	}
 	r := s.CurrentRoster(ctx, doc, reports)
 	return fleet.SortBlockers(certificate.Check(r.Roster, ToFleetDocument(doc), color, doc.Revision, certificate.CollectStartCounts(r.Roster, doc.Name, color, matchAnyProcess), s.settings.RequiredProcesses))

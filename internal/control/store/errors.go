@@ -29,7 +29,7 @@ var (
 // WaitError reports a wait that ended without success, and lists the blockers.
 type WaitError struct {
 	Channel  string
-	What     string
+	What     message.Message
 	Revision int64
 	After    time.Duration
 	Holds    []fleet.Blocker
@@ -50,7 +50,7 @@ var (
 
 // Message returns the text of the error in the form that the panel translates.
 func (e *WaitError) Message() message.Message {
-	text := textWaited.New(e.Channel, e.After.Round(time.Millisecond), conditionMessage(e.What), e.Revision)
+	text := textWaited.New(e.Channel, e.After.Round(time.Millisecond), e.What, e.Revision)
 	if e.Cause != nil {
 		text = textWithCause.New(text, message.OfError(e.Cause))
 	}

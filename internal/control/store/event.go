@@ -46,14 +46,14 @@ type Published struct {
 type Waiting struct {
 	Channel  string          `json:"channel"`
 	Revision int64           `json:"revision"`
-	What     string          `json:"what"`
+	What     message.Message `json:"what"`
 	Holds    []fleet.Blocker `json:"holds"`
 }
 
 // Progress reports that a wait continues. See WithProgress.
 type Progress struct {
 	Channel string          `json:"channel"`
-	What    string          `json:"what"`
+	What    message.Message `json:"what"`
 	After   time.Duration   `json:"after"`
 	Limit   time.Duration   `json:"limit"`
 	Holds   []fleet.Blocker `json:"holds,omitempty"`
@@ -63,7 +63,7 @@ type Progress struct {
 type Passed struct {
 	Channel   string          `json:"channel"`
 	Revision  int64           `json:"revision"`
-	What      string          `json:"what"`
+	What      message.Message `json:"what"`
 	Took      time.Duration   `json:"took"`
 	Processes int             `json:"processes"`
 	Forced    []fleet.Blocker `json:"forced,omitempty"` // blockers that the operator has ignored
@@ -71,25 +71,15 @@ type Passed struct {
 
 // Settling reports that the operation waits for a fixed time.
 type Settling struct {
-	Channel string        `json:"channel"`
-	What    string        `json:"what"`
-	For     time.Duration `json:"for"`
-
-	purpose message.Message // What with its code
+	Channel string          `json:"channel"`
+	What    message.Message `json:"what"`
+	For     time.Duration   `json:"for"`
 }
-
-// NewSettling returns the event of a wait for the time d.
-func NewSettling(channel string, purpose message.Message, d time.Duration) Settling {
-	return Settling{channel, purpose.String(), d, purpose}
-}
-
-// Message returns What in the form that the panel translates.
-func (e Settling) Message() message.Message { return e.purpose.OrText(e.What) }
 
 // Restarted reports that a drain check or the quiet time begins again.
 type Restarted struct {
 	Channel string          `json:"channel"`
-	What    string          `json:"what"`
+	What    message.Message `json:"what"`
 	Why     []fleet.Blocker `json:"why"`
 }
 
@@ -105,15 +95,8 @@ type Revoked struct {
 
 // Warned reports a problem that does not block the operation.
 type Warned struct {
-	Channel string `json:"channel"`
-	Text    string `json:"text"`
-
-	text message.Message // Text with its codes
-}
-
-// NewWarning returns the event for a warning.
-func NewWarning(channel string, text message.Message) Warned {
-	return Warned{Channel: channel, Text: text.String(), text: text}
+	Channel string          `json:"channel"`
+	Text    message.Message `json:"text"`
 }
 
 // Compared reports how a colour that comes in differs from the other one.

@@ -10,9 +10,9 @@ import (
 // Message returns the text of the event in the form that the panel translates.
 func (e Passed) Message() message.Message {
 	if len(e.Forced) > 0 {
-		return textForced.New(e.Channel, conditionMessage(e.What), e.Revision, fleet.DescribeAll(e.Forced))
+		return textForced.New(e.Channel, e.What, e.Revision, fleet.DescribeAll(e.Forced))
 	}
-	return textPassed.New(e.Channel, conditionMessage(e.What), e.Revision, e.Processes, e.Took.Round(time.Millisecond))
+	return textPassed.New(e.Channel, e.What, e.Revision, e.Processes, e.Took.Round(time.Millisecond))
 }
 
 // Message returns the text of the event in the form that the panel translates.
@@ -24,7 +24,7 @@ func (e Revoked) Message() message.Message {
 // Message returns the text of the event in the form that the panel translates.
 func (e Warned) Message() message.Message {
 	if e.Channel == "" { // the warning is about another document
-		return textWarning.New(e.text.OrText(e.Text))
+		return textWarning.New(e.Text)
 	}
-	return textChannelWarning.New(e.Channel, e.text.OrText(e.Text))
+	return textChannelWarning.New(e.Channel, e.Text)
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/fleet"
 	"github.com/bluegreen-go/bluegreen/internal/control/fleet/roster"
 	"github.com/bluegreen-go/bluegreen/internal/control/preflight"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 )
 
 // stepFacts adds to a snapshot what an operation has read in addition to the reports. It may be nil.
@@ -50,7 +51,7 @@ func (op *operation) Enforce(found preflight.Findings) error {
 
 // AwaitDeployment is like [operation.Await] for the processes of a deployment. It runs the checks after each read of
 // the reports, so a refusal ends the wait at once. add gets the result of cond.
-func (op *operation) AwaitDeployment(ctx context.Context, what string, cond func(*roster.Roster) []fleet.Blocker, add func([]fleet.Blocker) stepFacts) error {
+func (op *operation) AwaitDeployment(ctx context.Context, what message.Message, cond func(*roster.Roster) []fleet.Blocker, add func([]fleet.Blocker) stepFacts) error {
 	ctx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
 	var refusal error

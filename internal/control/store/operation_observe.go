@@ -48,7 +48,7 @@ func (op *operation) ObserveProcesses(ctx context.Context, f func(*roster.Roster
 		}
 	})
 	if err != nil {
-		blockers = append(fleet.WithoutUnreadable(blockers, err), fleet.Blocker{Kind: fleet.KindUnreadable, Detail: err.Error()})
+		blockers = append(fleet.WithoutUnreadable(blockers, err), fleet.Blocker{Kind: fleet.KindUnreadable, Detail: message.OfError(err)})
 	}
 	return blockers, len(reports)
 }
@@ -104,7 +104,7 @@ func (op *operation) refreshInventory(ctx context.Context) []fleet.Blocker {
 	var newest time.Time
 	op.Roster.WithLock(func(r *roster.Roster) { newest = r.LastDisappearance() })
 	if err := op.Settings.Inventory.Refresh(ctx, newest); err != nil {
-		return []fleet.Blocker{{Kind: fleet.KindUnreadable, Detail: err.Error()}}
+		return []fleet.Blocker{{Kind: fleet.KindUnreadable, Detail: message.OfError(err)}}
 	}
 	return nil
 }

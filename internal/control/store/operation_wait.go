@@ -65,12 +65,12 @@ func isMissing(b fleet.Blocker) bool { return b.Kind == fleet.KindMissing }
 
 // Await waits until cond returns no blockers. It ends early if the limit is exceeded (unless
 // forced), if another author replaces the document, or if the context ends.
-func (op *operation) Await(ctx context.Context, what string, limit time.Duration, cond func(*roster.Roster) []fleet.Blocker) error {
+func (op *operation) Await(ctx context.Context, what message.Message, limit time.Duration, cond func(*roster.Roster) []fleet.Blocker) error {
 	return op.await(ctx, what, limit, func(ctx context.Context) ([]fleet.Blocker, int) { return op.ObserveProcesses(ctx, cond) })
 }
 
 // await is [operation.Await] with a function that returns the results of [operation.ObserveProcesses].
-func (op *operation) await(ctx context.Context, what string, limit time.Duration, observe func(context.Context) ([]fleet.Blocker, int)) error {
+func (op *operation) await(ctx context.Context, what message.Message, limit time.Duration, observe func(context.Context) ([]fleet.Blocker, int)) error {
 	var processes int
 	var readTime time.Duration
 	end, _ := barrier.Barrier[fleet.Blocker]{ // Check returns no error
@@ -101,12 +101,12 @@ func (op *operation) await(ctx context.Context, what string, limit time.Duration
 
 type waitState = barrier.State[fleet.Blocker]
 
-func (op *operation) newWaitError(what string, end waitState) error {
+func (op *operation) newWaitError(what message.Message, end waitState) error {
 	return &WaitError{Channel: op.Doc.Name, What: what, Revision: op.Doc.Revision, After: end.After, Holds: end.Blockers, Cause: end.Cause}
 }
 
 // emitWaitEvents emits the blockers of a wait if they have changed, or if a progress event is due.
-func (op *operation) emitWaitEvents(what string, limit time.Duration, s waitState) {
+func (op *operation) emitWaitEvents(what message.Message, limit time.Duration, s waitState) {
 	if s.Changed {
 		op.lastProgressAt = time.Now()
 		op.Settings.Emit(Waiting{Channel: op.Doc.Name, Revision: op.Doc.Revision, What: what, Holds: s.Blockers})
@@ -148,7 +148,7 @@ func (op *operation) checkDocumentNotReplaced(ctx context.Context) error {
 
 // AwaitConverged waits until all expected processes have converged, within the store's limit.
 func (op *operation) AwaitConverged(ctx context.Context) error {
-	return op.Await(ctx, "converged", op.Settings.Timeout, op.ConvergenceBlockers)
+	return op.Await(ctx, waitConverged.New(), op.Settings.Timeout, op.ConvergenceBlockers)
 }
 
 // registryReadInterval is the interval between two reads of the registry in a wait.
@@ -156,7 +156,7 @@ const registryReadInterval = 2 * time.Second
 
 // AwaitBeforePublish waits for a condition that must be true before the first publish. It reads the
 // process reports and the registry, if there is one.
-func (op *operation) AwaitBeforePublish(ctx context.Context, what string, cond func(*roster.Roster) []fleet.Blocker) error {
+func (op *operation) AwaitBeforePublish(ctx context.Context, what message.Message, cond func(*roster.Roster) []fleet.Blocker) error {
 	end, err := barrier.Barrier[fleet.Blocker]{
 		Limit: op.Settings.Timeout, Elapsed: op.Storage.Documents().StartStopwatch(), Interval: barrier.FixedInterval[fleet.Blocker](registryReadInterval),
 		Check: func(ctx context.Context) ([]fleet.Blocker, error) {
@@ -174,7 +174,7 @@ func (op *operation) AwaitBeforePublish(ctx context.Context, what string, cond f
 	if !op.Settings.Force {
 		return op.newWaitError(what, end)
 	}
-	op.ForcedWaits = append(op.ForcedWaits, what+": "+fleet.Summarize(end.Blockers))
+	op.ForcedWaits = append(op.ForcedWaits, what.String()+": "+fleet.Summarize(end.Blockers))
 	return nil
 }
 
@@ -183,9 +183,8 @@ func (op *operation) Delay(ctx context.Context, purpose message.Message, d time.
 	if d <= 0 {
 		return nil
 	}
-	what := purpose.String()
 	op.AnnounceDelay(purpose, d)
-	for began := time.Now(); time.Since(began) < d; op.EmitProgress(what, time.Since(began), d, nil) {
+	for began := time.Now(); time.Since(began) < d; op.EmitProgress(purpose, time.Since(began), d, nil) {
 		left := d - time.Since(began)
 		if op.Settings.ProgressInterval > 0 {
 			left = min(left, op.Settings.ProgressInterval)
@@ -198,7 +197,7 @@ func (op *operation) Delay(ctx context.Context, purpose message.Message, d time.
 }
 
 // EmitProgress emits a [Progress] event if the interval of WithProgress has passed.
-func (op *operation) EmitProgress(what string, after, limit time.Duration, blockers []fleet.Blocker) {
+func (op *operation) EmitProgress(what message.Message, after, limit time.Duration, blockers []fleet.Blocker) {
 	if op.Settings.ProgressInterval > 0 && time.Since(op.lastProgressAt) >= op.Settings.ProgressInterval {
 		op.lastProgressAt = time.Now()
 		op.Settings.Emit(Progress{Channel: op.Doc.Name, What: what, After: after, Limit: limit, Holds: blockers})
@@ -207,6 +206,6 @@ func (op *operation) EmitProgress(what string, after, limit time.Duration, block
 
 // AnnounceDelay emits the event that begins a wait for a fixed time.
 func (op *operation) AnnounceDelay(purpose message.Message, d time.Duration) {
-	op.Settings.Emit(NewSettling(op.Doc.Name, purpose, d))
+	op.Settings.Emit(Settling{Channel: op.Doc.Name, What: purpose, For: d})
 	op.lastProgressAt = time.Now()
 }

@@ -6,6 +6,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/fleet"
 	"github.com/bluegreen-go/bluegreen/internal/control/fleet/roster"
 	"github.com/bluegreen-go/bluegreen/internal/control/preflight"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 )
 
 // CheckBeginning returns an error if the release of an idle channel must not begin. Otherwise it returns the facts
@@ -21,7 +22,7 @@ func CheckBeginning(ctx context.Context, op *operation) (stepFacts, error) {
 
 // AwaitBeginning waits until no finding blocks the first publish of a release, and then emits the warnings.
 func AwaitBeginning(ctx context.Context, op *operation, facts stepFacts) error {
-	return await(ctx, op, "every service to have processes of both colours, before anything is published", preflight.Begin, facts)
+	return await(ctx, op, waitBothColors.New(), preflight.Begin, facts)
 }
 
 // AwaitDrain returns an error if a colour must not be drained, and otherwise waits until no finding blocks the drain.
@@ -31,10 +32,10 @@ func AwaitDrain(ctx context.Context, op *operation) error {
 	if err := op.Check(ctx, preflight.Drain, facts); err != nil || op.Settings.ListInstances == nil {
 		return err
 	}
-	return await(ctx, op, "all registered instances to report", preflight.Drain, facts)
+	return await(ctx, op, waitAllReports.New(), preflight.Drain, facts)
 }
 
-func await(ctx context.Context, op *operation, what string, at preflight.Moment, facts stepFacts) error {
+func await(ctx context.Context, op *operation, what message.Message, at preflight.Moment, facts stepFacts) error {
 	var found preflight.Findings
 	err := op.AwaitBeforePublish(ctx, what, func(r *roster.Roster) []fleet.Blocker {
 		found = op.Findings(r, at, facts)

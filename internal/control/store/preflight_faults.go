@@ -53,7 +53,7 @@ func AwaitNoFaults(ctx context.Context, op *operation, share sdk.PerColor[int]) 
 	if op.Settings.ProtectsUsers() && op.Doc.WhenEmpty == sdk.Fail { // operators must learn of it at once
 		return op.RefuseOrWarn(op.Settings.Force, transition.RuleS2, textCallsWouldFail.New(fleet.DescribeAll(found)))
 	}
-	return op.Await(ctx, "running processes with the right version", op.Settings.Timeout, findBlockers)
+	return op.Await(ctx, waitRightVersion.New(), op.Settings.Timeout, findBlockers)
 }
 
 // gains reports whether a colour has a larger part of the requests after a change of the share.

@@ -127,7 +127,7 @@ func checkCloseSteps(t *testing.T, before func(w *testCluster, order string), qu
 			case Published:
 				got = append(got, fmt.Sprintf("%d:%d %s/%s", e.Share.Blue, e.Share.Green, e.Stage.Blue, e.Stage.Green))
 			case Passed:
-				got = append(got, e.What)
+				got = append(got, e.What.String())
 			case Settling:
 				got = append(got, e.For.String())
 			case Certified:

@@ -120,5 +120,5 @@ func (s *settings) CheckExpectedRevision(doc Doc) error {
 
 // Warn emits a warning. channel is "" if the warning is about another document.
 func (s *settings) Warn(channel string, text message.Message) {
-	s.Emit(NewWarning(channel, text))
+	s.Emit(Warned{Channel: channel, Text: text})
 }

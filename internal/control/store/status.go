@@ -9,6 +9,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/fleet"
 	"github.com/bluegreen-go/bluegreen/internal/control/fleet/reporting"
 	"github.com/bluegreen-go/bluegreen/internal/control/preflight/difference"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/report/reportread"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -24,7 +25,7 @@ type Status struct {
 	// Faults lists those of the Holds that stop a release until an operator acts: down, unlisted, bypassed and outdated.
 	Faults       []fleet.Blocker `json:"faults,omitempty"`
 	Certificates []*Certificate  `json:"certificates,omitempty"`
-	Unreadable   string          `json:"unreadable,omitempty"` // why the process reports could not be read
+	Unreadable   message.Message `json:"unreadable,omitzero"` // why the process reports could not be read
 	// Differences lists how the new code differs from the old code, while a release runs.
 	Differences []difference.Difference `json:"differences,omitempty"`
 	// First is the colour that gets the new code first in a release by hand: the one that is not stable,
@@ -87,7 +88,7 @@ func ReadStatus(ctx context.Context, s *Store, channel string, read func(reporti
 	reports, unreadable = s.ExcludeUnreadable(ctx, doc.Channel, scope, unreadable).Select(reports, unreadable)
 	st := &Status{Channel: doc.Channel, Hash: doc.Hash, Differences: listDifferences(s, doc.Channel, reports)}
 	if unreadable != nil {
-		st.Unreadable = unreadable.Error()
+		st.Unreadable = message.OfError(unreadable)
 	}
 	for _, m := range fleet.ListProcesses(reports) {
 		rep := &m.Report

@@ -197,7 +197,7 @@ func awaitOpenedColor(ctx context.Context, op *operation, color sdk.Color) error
 	defer cancel()
 	isAborted := func(b fleet.Blocker) bool { return b.Color == color.Other() && op.Doc.Has(b.Service) }
 	// The abort goes on in any case. Its publish detects a replaced document.
-	_ = op.Await(limited, "converged", op.Settings.Timeout, func(r *roster.Roster) []fleet.Blocker {
+	_ = op.Await(limited, waitConverged.New(), op.Settings.Timeout, func(r *roster.Roster) []fleet.Blocker {
 		return slices.DeleteFunc(op.ConvergenceBlockers(r), func(b fleet.Blocker) bool {
 			return isAborted(b) || b.Kind != fleet.KindBlind && b.Kind != fleet.KindBehind
 		})

@@ -40,7 +40,7 @@ func (s *Store) Finish(ctx context.Context, channel string) (Doc, error) {
 		}
 	}
 	// An idle channel has no roster in which a missing process could be declared dead. Its last rules were 1:1.
-	if err := op.Await(ctx, "converged", op.Settings.Timeout, op.BlockersOfPresent); err != nil {
+	if err := op.Await(ctx, waitConverged.New(), op.Settings.Timeout, op.BlockersOfPresent); err != nil {
 		return op.Doc, err
 	}
 	return op.Doc, s.ReleaseClaims(ctx, op.Doc.Channel)

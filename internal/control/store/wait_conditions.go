@@ -1,33 +1,24 @@
 package store
 
-import (
-	"github.com/bluegreen-go/bluegreen/internal/message"
-	"github.com/bluegreen-go/bluegreen/sdk"
+import "github.com/bluegreen-go/bluegreen/internal/message"
+
+// The conditions of waits, for [WaitError.What] and the events. An argument is a colour, unless a comment says otherwise.
+var (
+	waitConverged      = message.Declare("wait.for.converged", "converged")
+	waitOriginalConfig = message.Declare("wait.for.original-configuration", "original configuration")
+	waitCapacity       = message.Declare("wait.for.capacity", "capacity")
+	waitRightVersion   = message.Declare("wait.for.right-version", "running processes with the right version")
+	waitBothColors     = message.Declare("wait.for.both-colors", "every service to have processes of both colours, before anything is published")
+	waitAllReports     = message.Declare("wait.for.all-reports", "all registered instances to report")
+	waitConfig         = message.Declare("wait.for.configuration", "configuration on %s")
+	waitDeployed       = message.Declare("wait.for.deployed", "the deployed code on %s")
+	waitQuiet          = message.Declare("wait.for.quiet", "%s to stay quiet")
+	waitFinishWork     = message.Declare("wait.for.finish-work", "%s to finish its work")
+	waitSilent         = message.Declare("wait.for.silent", "%s silent")
+	waitJobRuns        = message.Declare("wait.for.job-runs", "the end of the job runs on %s")
+	waitEndOfWork      = message.Declare("wait.for.work", "the end of the work on %s")
+	waitQuietTime      = message.Declare("wait.for.quiet-time", "quiet time of %s")
+	waitDrainCheck     = message.Declare("wait.for.drain-check", "drain check of %s")
+	waitNextBatch      = message.Declare("wait.for.next-batch", "next batch of %s")
+	waitStage          = message.Declare("wait.for.stage", "%s is %s") // a colour and the result of [DescribeStage]
 )
-
-// conditionTexts has the values of [WaitError.What] in a release. The only argument is a colour.
-var conditionTexts = []message.Format{
-	message.Declare("wait.for.converged", "converged"),
-	message.Declare("wait.for.original-configuration", "original configuration"),
-	message.Declare("wait.for.capacity", "capacity"),
-	message.Declare("wait.for.right-version", "running processes with the right version"),
-	message.Declare("wait.for.configuration", "configuration on %s"),
-	message.Declare("wait.for.deployed", "the deployed code on %s"),
-	message.Declare("wait.for.quiet", "%s to stay quiet"),
-	message.Declare("wait.for.finish-work", "%s to finish its work"),
-	message.Declare("wait.for.silent", "%s silent"),
-	message.Declare("wait.for.job-runs", "the end of the job runs on %s"),
-	message.Declare("wait.for.work", "the end of the work on %s"),
-}
-
-// conditionMessage returns the condition of a wait in the form that the panel translates.
-func conditionMessage(what string) message.Message {
-	for _, text := range conditionTexts {
-		for _, color := range sdk.Colors {
-			if m := text.New([]any{message.Color(color)}[:text.NumArgs()]...); m.String() == what {
-				return m
-			}
-		}
-	}
-	return message.Text(what)
-}

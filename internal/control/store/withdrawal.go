@@ -45,7 +45,7 @@ func (d *drain) newWithdrawal() *withdrawal {
 func (d *drain) AwaitWithdrawalInForce(ctx context.Context) error {
 	op, w, doc := d.op, d.newWithdrawal(), ToFleetDocument(d.op.Doc)
 	for elapsed := op.Storage.Documents().StartStopwatch(); ; {
-		err := op.Await(ctx, "converged", op.Settings.Timeout-elapsed(), func(r *roster.Roster) []fleet.Blocker {
+		err := op.Await(ctx, waitConverged.New(), op.Settings.Timeout-elapsed(), func(r *roster.Roster) []fleet.Blocker {
 			waived := doc
 			waived.Channel = doc.Clone()
 			waived.Waived = op.WaiveFaultyServices(r, op.IsInterchangeable).Waived
@@ -123,7 +123,7 @@ func (w *withdrawal) takeOutByDeadline(ctx context.Context) error {
 	if op.IsOutage() && !op.Settings.Force {
 		limit = max(limit, time.Second) // it begins to count when the time to reconnect is over
 	}
-	if err := w.await(ctx, "the end of the work on "+w.color.String(), limit); err != nil && !isTimeout(err) {
+	if err := w.await(ctx, waitEndOfWork.New(message.Color(w.color)), limit); err != nil && !isTimeout(err) {
 		return err
 	}
 	if w.abandon(w.openWork); len(w.openWork) > 0 {
@@ -149,7 +149,7 @@ func (w *withdrawal) takeOutWhenOtherColorServes(ctx context.Context) error {
 	if refusal, ok := errors.AsType[*transition.RuleError](err); !ok || refusal.Rule != transition.RuleS2 || left <= 0 {
 		return err
 	}
-	if err := w.await(ctx, "converged", left+time.Second); err != nil && !isTimeout(err) { // the last read must begin after that time
+	if err := w.await(ctx, waitConverged.New(), left+time.Second); err != nil && !isTimeout(err) { // the last read must begin after that time
 		return err
 	}
 	if w.op.Doc.Stage.Of(w.color) == sdk.Out { // another operation was faster
@@ -189,7 +189,7 @@ func (w *withdrawal) awaitQuiet(ctx context.Context, wasCertified bool) (time.Du
 			w.abandon(slices.Concat(w.openWork, started))
 			return quiet, nil
 		}
-		op.Settings.Emit(Restarted{Channel: op.Doc.Name, What: "quiet time of " + color.String(), Why: started})
+		op.Settings.Emit(Restarted{Channel: op.Doc.Name, What: waitQuietTime.New(message.Color(color)), Why: started})
 		if !pause.For(ctx, op.Settings.PollInterval) {
 			return 0, context.Cause(ctx)
 		}
@@ -224,7 +224,7 @@ func (w *withdrawal) awaitIdle(ctx context.Context) error {
 	if len(op.ForcedWaits) > 0 {
 		limit = 0
 	}
-	err := w.await(ctx, "converged", limit)
+	err := w.await(ctx, waitConverged.New(), limit)
 	if failed, ok := errors.AsType[*WaitError](err); ok && failed.Cause == nil && op.Settings.Force {
 		op.ForcedWaits = append(op.ForcedWaits, fmt.Sprintf("converged at revision %d: %s", op.Doc.Revision, fleet.Summarize(failed.Holds)))
 		return nil
@@ -238,7 +238,7 @@ const maxReportWait = 2 * time.Second
 
 // await waits until the current document has no blockers, and asks for new reports from time to time.
 // Later revisions do not restart the wait.
-func (w *withdrawal) await(ctx context.Context, what string, limit time.Duration) error {
+func (w *withdrawal) await(ctx context.Context, what message.Message, limit time.Duration) error {
 	op, doc, began := w.op, ToFleetDocument(w.op.Doc), time.Now()
 	isBehind := func(b fleet.Blocker) bool { return b.Kind == fleet.KindBehind }
 	findBlockers := func(r *roster.Roster) []fleet.Blocker {

@@ -71,7 +71,7 @@ func (k *Evaluator) Check(ctx context.Context, g *plan.Gate, s Subject) Answer {
 		return checkErrorAnswer(err)
 	}
 	answer := k.checkCondition(ctx, outbound.Client{HTTP: k.Client, Header: header}, g, s)
-	answer.Text = secret.Hide(answer.Text)
+	answer.Text = answer.Text.Redact(secret.Hide)
 	return answer
 }
 
@@ -171,12 +171,12 @@ func (k *Evaluator) checkWarmUp(ctx context.Context, sender outbound.Client, w *
 		}
 		for _, url := range warmUpURLs(&plan.WarmUp{URL: expandURL(w.URL)}, s, reports) { // a report must not add a variable
 			if a := checkURL(ctx, sender, url); a.Verdict != Passes {
-				return newAnswer(NoData, a.Message()) // not warm yet
+				return newAnswer(NoData, a.Text) // not warm yet
 			}
 		}
 		if w.Command != "" {
 			if a := s.runCommand(ctx, w.Command); a.Verdict != Passes {
-				return newAnswer(NoData, a.Message())
+				return newAnswer(NoData, a.Text)
 			}
 		}
 		return passingAnswer("warm")
@@ -214,7 +214,7 @@ func (s Subject) expandQuery(query string, c sdk.Color) string {
 func checkQuery(ctx context.Context, sender outbound.Client, q *plan.Query, s Subject) Answer {
 	client, err := newPrometheusClient(sender, expandURL(q.Address))
 	if err != nil {
-		return failingAnswer("%v", err)
+		return newAnswer(Fails, message.OfError(err))
 	}
 	ask := func(text string, c sdk.Color) ([]float64, error) {
 		result, err := client.Query(ctx, s.expandQuery(text, c))
@@ -238,7 +238,7 @@ func checkQuery(ctx context.Context, sender outbound.Client, q *plan.Query, s Su
 				return answerForQueryError(err)
 			}
 			if a := Enough(sum(n), q.MinSamples); a.Verdict != Passes {
-				a.Text = c.String() + ": " + a.Text
+				a.Text = textFinding.New(message.Color(c), a.Text)
 				return a
 			}
 		}
@@ -275,10 +275,10 @@ func sum(all []float64) (total float64) {
 // because waiting does not help.
 func answerForQueryError(err error) Answer {
 	if errors.Is(err, promquery.ErrInvalidQuery) || errors.Is(err, errNonNumericResult) {
-		return failingAnswer("%v", err)
+		return newAnswer(Fails, message.OfError(err))
 	}
 	if errors.Is(err, errPartialResult) {
-		return noDataAnswer("%v", err)
+		return newAnswer(NoData, message.OfError(err))
 	}
 	return checkErrorAnswer(err)
 }

@@ -141,7 +141,7 @@ func TestEachKindOfGateGivesItsVerdict(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), limit)
 		got := asker.Check(ctx, &tt.gate, Subject{Channel: "c", Stage: "production", Services: []string{"order"}, Color: sdk.Blue, Step: "share"})
 		cancel()
-		if got.Verdict != tt.want || !strings.Contains(got.Text, tt.text) {
+		if got.Verdict != tt.want || !strings.Contains(got.Text.String(), tt.text) {
 			t.Errorf("%s: %v, %q; want %v, %q", tt.name, got.Verdict, got.Text, tt.want, tt.text)
 		}
 	}

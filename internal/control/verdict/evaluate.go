@@ -30,7 +30,7 @@ func (v Verdict) String() string {
 type Answer struct {
 	Verdict Verdict
 	Score   float64 // from 0 to 1; only if Verdict is Passes or Fails
-	Text    string  // for display
+	Text    message.Message
 	// IsIncomplete means that the Verdict is NoAnswer because the gate needs the rules or the reports
 	// of processes, and these have not come back yet.
 	IsIncomplete bool
@@ -38,16 +38,11 @@ type Answer struct {
 	ChangesShare bool `json:",omitempty"`
 	// Health is the verdict behind the answer of a gate with [plan.Health]; nil if there is none.
 	Health *Health `json:"-"`
-
-	message message.Message // Text with its code; zero for a text of a command or a server
 }
 
-// Message returns Text in the form that the panel translates.
-func (a Answer) Message() message.Message { return a.message.OrText(a.Text) }
-
-// newAnswer returns an answer with a text that the panel can translate.
+// newAnswer returns an answer. One that passes has the full score.
 func newAnswer(v Verdict, text message.Message) Answer {
-	a := Answer{Verdict: v, Text: text.String(), message: text}
+	a := Answer{Verdict: v, Text: text}
 	if v == Passes {
 		a.Score = 1
 	}
@@ -55,21 +50,17 @@ func newAnswer(v Verdict, text message.Message) Answer {
 }
 
 func passingAnswer(format string, args ...any) Answer {
-	return Answer{Verdict: Passes, Score: 1, Text: fmt.Sprintf(format, args...)}
+	return Answer{Verdict: Passes, Score: 1, Text: message.Text(fmt.Sprintf(format, args...))}
 }
 
 func failingAnswer(format string, args ...any) Answer {
-	return Answer{Verdict: Fails, Text: fmt.Sprintf(format, args...)}
+	return Answer{Verdict: Fails, Text: message.Text(fmt.Sprintf(format, args...))}
 }
 
-func noDataAnswer(format string, args ...any) Answer {
-	return Answer{Verdict: NoData, Text: fmt.Sprintf(format, args...)}
-}
-
-func checkErrorAnswer(err error) Answer { return Answer{Verdict: NoAnswer, Text: err.Error()} }
+func checkErrorAnswer(err error) Answer { return Answer{Verdict: NoAnswer, Text: message.OfError(err)} }
 
 func incompleteDataAnswer(err error) Answer {
-	return Answer{Verdict: NoAnswer, Text: err.Error(), IsIncomplete: true}
+	return Answer{Verdict: NoAnswer, Text: message.OfError(err), IsIncomplete: true}
 }
 
 // Number checks that all results of a query are within its limits. It ignores results that are NaN.
@@ -161,12 +152,12 @@ func Total(s *plan.Score, members []Answer) Answer {
 		weights += weight
 		if a.Verdict == NoData || a.Verdict == NoAnswer {
 			most += weight
-			missing = newAnswer(max(missing.Verdict, a.Verdict), textFinding.New(m.Name, a.Message()))
+			missing = newAnswer(max(missing.Verdict, a.Verdict), textFinding.New(m.Name, a.Text))
 			continue
 		}
 		if a.Score < m.Floor {
 			score, floor := formatApart(a.Score, m.Floor, 'f', 2)
-			return newAnswer(Fails, textMemberScore.New(m.Name, score, floor, a.Message()))
+			return newAnswer(Fails, textMemberScore.New(m.Name, score, floor, a.Text))
 		}
 		sum, most = sum+weight*a.Score, most+weight*a.Score
 		texts = append(texts, fmt.Sprintf("%s %.2f", m.Name, a.Score))
@@ -181,5 +172,5 @@ func Total(s *plan.Score, members []Answer) Answer {
 	case missing.Verdict != Passes:
 		return missing
 	}
-	return Answer{Verdict: Passes, Score: sum / weights, Text: fmt.Sprintf("scores %.2f: %s", sum/weights, strings.Join(texts, ", "))}
+	return Answer{Verdict: Passes, Score: sum / weights, Text: message.Text(fmt.Sprintf("scores %.2f: %s", sum/weights, strings.Join(texts, ", ")))}
 }

@@ -120,7 +120,7 @@ func TestHeadroomLimitsLoadPerProcess(t *testing.T) {
 		{"too little to count", plan.Headroom{}, []sdk.Report{calm, calm, fresh}, Passes, ""},
 	} {
 		got := Headroom(&tt.h, Takeover{"c", []string{"order"}, sdk.Green, 1}, tt.reports)
-		if got.Verdict != tt.want || !strings.Contains(got.Text, tt.text) {
+		if got.Verdict != tt.want || !strings.Contains(got.Text.String(), tt.text) {
 			t.Errorf("%s: %v, %q; want %v, %q", tt.name, got.Verdict, got.Text, tt.want, tt.text)
 		}
 	}
@@ -189,7 +189,7 @@ func TestUptime(t *testing.T) {
 			t.Errorf("%s: %+v, want %v", least, got, want)
 		}
 	}
-	if got := Uptime(0, now, []string{"order", "stock"}, sdk.Green, all); got.Verdict != NoData || !strings.Contains(got.Text, "stock") {
+	if got := Uptime(0, now, []string{"order", "stock"}, sdk.Green, all); got.Verdict != NoData || !strings.Contains(got.Text.String(), "stock") {
 		t.Errorf("%+v, want that stock is missing", got)
 	}
 }

@@ -31,7 +31,7 @@ func TestGatesTakeCredentialsFromTheEnvironment(t *testing.T) {
 		g.HeadersFromEnv = map[string]string{"authorization": "GATE_HEADER"}
 		for value, want := range map[string]bool{"Bearer right-value": true, "Bearer wrong-value": false, "": false} {
 			t.Setenv("GATE_HEADER", value)
-			if got := k.Check(t.Context(), &g, Subject{Services: []string{"order"}}); (got.Verdict == Passes) != want || strings.Contains(got.Text, "-value") {
+			if got := k.Check(t.Context(), &g, Subject{Services: []string{"order"}}); (got.Verdict == Passes) != want || strings.Contains(got.Text.String(), "-value") {
 				t.Errorf("%s with %q: got %+v, want passing=%t without the secret", g.Name, value, got, want)
 			}
 			if err := CheckVariables([]plan.Gate{g}); (err != nil) != (value == "") {

@@ -57,7 +57,7 @@ func checkURL(ctx context.Context, sender outbound.Client, url string) Answer {
 	resp, err := sender.Do(req)
 	switch {
 	case errors.Is(err, outbound.ErrNotAnswered):
-		return failingAnswer("%s: %v", outbound.Origin(req), err)
+		return newAnswer(Fails, textFinding.New(outbound.Origin(req), err))
 	case err != nil:
 		return checkErrorAnswer(fmt.Errorf("%s: %w", outbound.Origin(req), err))
 	case !resp.IsSuccess():

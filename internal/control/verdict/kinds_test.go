@@ -29,11 +29,11 @@ func TestEveryGateKindIsEvaluated(t *testing.T) {
 		}
 	}
 	for _, g := range gates {
-		if a := k.Check(ended, &g, Subject{}); strings.Contains(a.Text, "has no condition") {
+		if a := k.Check(ended, &g, Subject{}); strings.Contains(a.Text.String(), "has no condition") {
 			t.Errorf("kind %s is not evaluated: %s", g.Name, a.Text)
 		}
 	}
-	if a := k.Check(ended, &plan.Gate{}, Subject{}); !strings.Contains(a.Text, "has no condition") {
+	if a := k.Check(ended, &plan.Gate{}, Subject{}); !strings.Contains(a.Text.String(), "has no condition") {
 		t.Errorf("a gate without a kind: got %q", a.Text)
 	}
 }

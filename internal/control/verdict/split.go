@@ -48,7 +48,7 @@ func Split(s *plan.Split, ch *sdk.Channel, reports []sdk.Report) Answer {
 		case Passes:
 			verdict = Passes
 		}
-		texts = append(texts, a.message)
+		texts = append(texts, a.Text)
 	}
 	return newAnswer(verdict, message.Join(texts...))
 }

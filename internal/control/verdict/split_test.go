@@ -52,7 +52,7 @@ func TestSplitComparesTrafficWithShare(t *testing.T) {
 		"no arrivals":               {arrivals, []sdk.Report{caller(100, 300)}, NoData, "order: only 0 requests arrive in 5 s"},
 	} {
 		ch := &sdk.Channel{Name: "c", Revision: 7, Services: []string{"order", "payment"}, Share: sdk.PerColor[int]{Blue: 1, Green: 3}}
-		if got := Split(&tt.gate, ch, tt.reports); got.Verdict != tt.want || !strings.Contains(got.Text, tt.text) {
+		if got := Split(&tt.gate, ch, tt.reports); got.Verdict != tt.want || !strings.Contains(got.Text.String(), tt.text) {
 			t.Errorf("%s: %+v, want %v: %s", name, got, tt.want, tt.text)
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/fleet"
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
 	"github.com/bluegreen-go/bluegreen/internal/control/store/documents"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/internal/wait/barrier"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -194,7 +195,7 @@ func (l *Lines) highestReportedRevision(ctx context.Context, now *line.Line) int
 }
 
 func (l *Lines) emitWarning(now *line.Line, err error) {
-	l.cfg.emitEvent(store.Warned{Channel: "line " + now.Name, Text: err.Error()})
+	l.cfg.emitEvent(store.Warned{Channel: "line " + now.Name, Text: message.OfError(err)})
 }
 
 // publishDocument replaces the document old with next, and adds next to the history.
@@ -223,14 +224,14 @@ func HistoryOf(name string) string { return "line:" + name }
 
 // awaitConverged waits until all processes that follow the line have its current document.
 func (l *Lines) awaitConverged(ctx context.Context, now *line.Line) error {
-	const what = "all processes to apply the change"
+	what := message.Text("all processes to apply the change")
 	b := barrier.Barrier[fleet.Blocker]{
 		Limit: l.cfg.timeout, Interval: barrier.FixedInterval[fleet.Blocker](l.cfg.pollInterval),
 		Check: func(ctx context.Context) ([]fleet.Blocker, error) {
 			reports, err := l.store.Agents(ctx)
 			blockers := convergenceBlockers(subscribedProcesses(now.Name, reports), now)
 			if err != nil {
-				blockers = append(blockers, fleet.Blocker{Kind: fleet.KindUnreadable, Detail: err.Error()})
+				blockers = append(blockers, fleet.Blocker{Kind: fleet.KindUnreadable, Detail: message.OfError(err)})
 			}
 			return blockers, nil
 		},
@@ -249,7 +250,7 @@ func (l *Lines) awaitConverged(ctx context.Context, now *line.Line) error {
 type waitState = barrier.State[fleet.Blocker]
 
 // emitBlockersIfChanged emits an event if the blockers of a wait have changed.
-func (l *Lines) emitBlockersIfChanged(now *line.Line, what string, s waitState) {
+func (l *Lines) emitBlockersIfChanged(now *line.Line, what message.Message, s waitState) {
 	if s.Changed {
 		l.cfg.emitEvent(store.Waiting{Channel: "line " + now.Name, Revision: now.Revision, What: what, Holds: s.Blockers})
 	}
@@ -259,7 +260,7 @@ func (l *Lines) emitBlockersIfChanged(now *line.Line, what string, s waitState) 
 // blockers.
 type HeldError struct{ waitErr *store.WaitError }
 
-func newWaitError(now *line.Line, what string, after time.Duration, blockers []fleet.Blocker, cause error) error {
+func newWaitError(now *line.Line, what message.Message, after time.Duration, blockers []fleet.Blocker, cause error) error {
 	return &HeldError{&store.WaitError{Channel: now.Name, What: what, Revision: now.Revision, After: after, Holds: blockers, Cause: cause}}
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/internal/control/fleet"
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/wait/barrier"
 	"github.com/bluegreen-go/bluegreen/internal/wait/pause"
 	"github.com/bluegreen-go/bluegreen/sdk/line"
@@ -20,7 +21,7 @@ import (
 // over contains the operator's knowledge about units of processes that have disappeared. The
 // history records it.
 func (l *Lines) Retire(ctx context.Context, name, set string, wait time.Duration, over Over) (*line.Line, error) {
-	step, what, began := newRetireStep(set), fmt.Sprintf("the last unit of work on version set %s to end", set), time.Now()
+	step, what, began := newRetireStep(set), message.Text(fmt.Sprintf("the last unit of work on version set %s to end", set)), time.Now()
 	var now, next *line.Line
 	var text, quiet string // quiet: the document for which the previous check found no units
 	b := barrier.Barrier[fleet.Blocker]{
@@ -61,7 +62,7 @@ func (l *Lines) Retire(ctx context.Context, name, set string, wait time.Duration
 		if err != nil {
 			return now, err
 		}
-		l.cfg.emitEvent(store.Settling{Channel: "line " + name, What: "delay before the second check", For: delay})
+		l.cfg.emitEvent(store.Settling{Channel: "line " + name, What: message.Text("delay before the second check"), For: delay})
 		if !pause.For(ctx, delay) {
 			return now, newWaitError(now, what, time.Since(began), nil, context.Cause(ctx))
 		}

@@ -124,5 +124,5 @@ func retireBlockers(all []Process, l *line.Line, set string) []fleet.Blocker {
 }
 
 func (p *Process) newBlocker(kind fleet.BlockerKind, detail string) fleet.Blocker {
-	return fleet.Blocker{Kind: kind, Service: p.Service, Host: p.Host, PID: p.PID, Boot: p.Boot, Detail: detail}
+	return fleet.Blocker{Kind: kind, Service: p.Service, Host: p.Host, PID: p.PID, Boot: p.Boot, Detail: message.Text(detail)}
 }

@@ -17,7 +17,7 @@ func TestDrainWaitsForPacketsInTransit(t *testing.T) {
 			x := w.findProcesses("X-1.")[0].client.Activity().Counter(channelName)
 			sent := false
 			s := w.store.With(store.WithSettle(settle), store.WithObserver(func(e store.Event) {
-				if e, ok := e.(store.Passed); !ok || e.What != "blue silent" || sent {
+				if e, ok := e.(store.Passed); !ok || e.What.String() != "blue silent" || sent {
 					return
 				}
 				sent = true

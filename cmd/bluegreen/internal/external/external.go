@@ -18,6 +18,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/session"
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
 	"github.com/bluegreen-go/bluegreen/internal/control/store/transition"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 )
@@ -52,7 +53,7 @@ func CheckServiceNotInRelease(ctx context.Context, client *session.Client, servi
 			return err
 		}
 		if channel := ix.Owners[service]; channel != "" {
-			return &transition.RuleError{Channel: channel, Rule: transition.RuleStepOrder, Detail: fmt.Sprintf("the channel is active and contains service %s; finish its release first, or add --force", service)}
+			return &transition.RuleError{Channel: channel, Rule: transition.RuleStepOrder, Detail: message.Text(fmt.Sprintf("the channel is active and contains service %s; finish its release first, or add --force", service))}
 		}
 		return nil
 	})

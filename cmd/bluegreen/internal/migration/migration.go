@@ -19,6 +19,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/fleet"
 	"github.com/bluegreen-go/bluegreen/internal/control/status"
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/rocketmq/handover"
 )
 
@@ -132,9 +133,9 @@ func newEventLogger(client *session.Client) func(handover.Event) {
 // wait that was given up, and a step that is not possible.
 func WithExitCode(err error) error {
 	if held, ok := errors.AsType[*handover.HeldError](err); ok {
-		w := &store.WaitError{What: held.What, After: held.After, Cause: held.Cause}
+		w := &store.WaitError{What: message.Text(held.What), After: held.After, Cause: held.Cause}
 		for _, h := range held.Holds {
-			w.Holds = append(w.Holds, fleet.Blocker{Kind: fleet.KindBehind, Service: h.Service, Host: h.Host, Boot: h.Process, Detail: strings.TrimPrefix(h.String(), h.Service+": ")})
+			w.Holds = append(w.Holds, fleet.Blocker{Kind: fleet.KindBehind, Service: h.Service, Host: h.Host, Boot: h.Process, Detail: message.Text(strings.TrimPrefix(h.String(), h.Service+": "))})
 		}
 		return exit.NewBlockedError(held.Error(), w)
 	}

@@ -94,7 +94,7 @@ func (a *Activity) SetFromEvent(e store.Event) {
 	case store.Waiting:
 		a.setWait(e)
 	case store.Settling:
-		a.Set(e.What, e.For)
+		a.Set(e.What.String(), e.For)
 	case store.Passed:
 		a.Set("preparing the next change", 0)
 	case store.Published:

@@ -8,6 +8,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/internal/control/fleet"
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 )
 
 // A command that takes longer than a second prints its activity, at increasing intervals.
@@ -17,10 +18,10 @@ func TestActivityIsReportedAtGrowingIntervals(t *testing.T) {
 		p := New(&out, &out, nil).StartActivity("asking Nacos", false)
 		<-time.After(6 * time.Second)
 		for range 10 { // new blockers do not restart the wait
-			p.SetFromEvent(store.Waiting{Channel: "c", What: "converged", Revision: 7, Holds: []fleet.Blocker{{Kind: fleet.KindDiffers, Service: "order"}}})
+			p.SetFromEvent(store.Waiting{Channel: "c", What: message.Text("converged"), Revision: 7, Holds: []fleet.Blocker{{Kind: fleet.KindDiffers, Service: "order"}}})
 			<-time.After(10 * time.Second)
 		}
-		p.SetFromEvent(store.Settling{Channel: "c", What: "quiet", For: 10 * time.Second})
+		p.SetFromEvent(store.Settling{Channel: "c", What: message.Text("quiet"), For: 10 * time.Second})
 		<-time.After(2 * time.Second)
 		p.Set("the release is failed; an operator must act, see bluegreen status", 0)
 		<-time.After(2 * time.Second)

@@ -14,16 +14,11 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/message"
 )
 
-// beginPreview is the forecast for a plan, with messages that the page can translate.
+// beginPreview is the forecast for a plan.
 type beginPreview struct {
 	*preview.Forecast
-	Risks    []riskView // those of the forecast, and those that only the panel finds
+	Risks    []preview.Risk // those of the forecast, and those that only the panel finds
 	Services render.ServicesView
-}
-
-type riskView struct {
-	Field, Code  string
-	Text, Remedy message.Message
 }
 
 // newPreview reads the state of the plan's channel and returns the preview. text is the source of
@@ -41,16 +36,11 @@ func (h *BeginHandler) newPreview(ctx context.Context, p *plan.Plan, text string
 	if h.FindExtraRisks != nil {
 		found = slices.Concat(found, h.FindExtraRisks(reports, data.Channel.Services))
 	}
-	var risks []riskView
-	for _, r := range found {
-		text, remedy := r.Messages()
-		risks = append(risks, riskView{r.Field, r.Code, text, remedy})
-	}
 	services, err := release.NewRunner(h.Store).PreviewServices(ctx, text, p.Stage)
 	if err != nil {
 		return nil, err
 	}
-	return &beginPreview{forecast, append(risks, typoRisks(text)...), render.NewServicesView(p.Channel, services)}, nil
+	return &beginPreview{forecast, slices.Concat(found, typoRisks(text)), render.NewServicesView(p.Channel, services)}, nil
 }
 
 var (
@@ -64,13 +54,13 @@ var (
 )
 
 // typoRisks returns a risk for each part of a plan that is valid but probably a mistake.
-func typoRisks(text string) (risks []riskView) {
+func typoRisks(text string) (risks []preview.Risk) {
 	for _, problem := range fields.Doubts(text) {
 		m := message.Text(problem.Err.Error())
 		if d, ok := errors.AsType[*fields.Doubt](problem.Err); ok && typoMessages[d.Format].Code != "" {
 			m = typoMessages[d.Format].New(d.Args...)
 		}
-		risks = append(risks, riskView{Text: textWithLineNumber.New(problem.Line, m)})
+		risks = append(risks, preview.Risk{Text: textWithLineNumber.New(problem.Line, m)})
 	}
 	return risks
 }

@@ -20,7 +20,7 @@ func describeProgress(e store.Event, last message.Message) message.Message {
 	case store.Published:
 		return textPublished.New(e.Revision)
 	case store.Settling:
-		return e.Message()
+		return e.What
 	case store.Certified:
 		return textCertified.New(message.Color(e.Certificate.Color))
 	case store.Passed:

@@ -16,6 +16,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/status"
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
 	"github.com/bluegreen-go/bluegreen/internal/control/verdict"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -83,7 +84,7 @@ func testBlockersOfEachState(t *testing.T) {
 		{"over", func(c *state.Channel) { at(record.Completed, plan.Ramping, plan.Share)(c); c.HasNoRunner = true }, ""},
 		{"a gate fails", func(c *state.Channel) {
 			at(record.Holding, plan.Ramping, plan.Share)(c)
-			c.GateAnswers = map[string]verdict.Answer{"errors": {Verdict: verdict.Fails, Text: "9 %"}}
+			c.GateAnswers = map[string]verdict.Answer{"errors": {Verdict: verdict.Fails, Text: message.Text("9 %")}}
 		}, "gate"},
 		{"the default gate split has no data, which delays nothing", func(c *state.Channel) {
 			p := beginRelease(t, "ramp: {steps: [5, 25, 50], hold: auto}")

@@ -10,6 +10,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/panel/live"
 	"github.com/bluegreen-go/bluegreen/internal/control/panel/state"
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -194,7 +195,7 @@ type convergenceView struct {
 	Percent        int
 	Blockers       []fleet.Blocker
 	OmittedCount   int
-	ReadError      string
+	ReadError      message.Message
 }
 
 func newConvergenceView(c *state.Channel) (out convergenceView) {

@@ -55,7 +55,7 @@ func markFaults(c *state.Channel) map[string]string {
 
 // hasNoProcess reports whether no process of a service reports on a colour that has a share.
 func hasNoProcess(c *state.Channel, service string) bool {
-	return c.Board != nil && c.Board.Unreadable == "" && !slices.ContainsFunc(c.Board.Processes, func(p store.Process) bool {
+	return c.Board != nil && c.Board.Unreadable.IsZero() && !slices.ContainsFunc(c.Board.Processes, func(p store.Process) bool {
 		return p.Service == service && c.Doc.Share.Of(p.Color) > 0
 	})
 }

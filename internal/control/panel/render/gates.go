@@ -38,7 +38,7 @@ func newGateViews(c *state.Channel) (all []gateView) {
 			}
 		}
 		if a, ok := c.GateAnswers[name]; ok {
-			g.Verdict, g.Text = strings.ReplaceAll(a.Verdict.String(), " ", "-"), a.Message()
+			g.Verdict, g.Text = strings.ReplaceAll(a.Verdict.String(), " ", "-"), a.Text
 			own := rec.Gate(name)
 			g.isBlocking = g.Override == nil && (a.Verdict == verdict.Fails || a.Verdict == verdict.NoData && own.NoData != plan.Pass)
 		}

@@ -77,37 +77,26 @@ type Forecast struct {
 	Risks      []Risk        `json:"risks,omitempty"`    // those of the gate health, then in the order of the plan
 	FirstOut   time.Duration `json:"firstOut,omitempty"` // minimum time from the beginning until the first colour has its certificate
 	// Detects says what the gate health can detect in the changed services during the ramp, at the present
-	// traffic; "" if that is unknown or nothing.
-	Detects string `json:"detects,omitempty"`
-	// Assumes says which traffic is unknown, and which rate the forecast uses for it; "" if all is measured.
-	Assumes string `json:"assumes,omitempty"`
-	// Skips names the safety steps that the release would skip, with the reasons; "" if there are none.
-	Skips string `json:"skips,omitempty"`
+	// traffic; zero if that is unknown or nothing.
+	Detects message.Message `json:"detects,omitzero"`
+	// Assumes says which traffic is unknown, and which rate the forecast uses for it; zero if all is measured.
+	Assumes message.Message `json:"assumes,omitzero"`
+	// Skips names the safety steps that the release would skip, with the reasons; zero if there are none.
+	Skips message.Message `json:"skips,omitzero"`
 	// Work says for each consumer group and job when the new code first gets it, and how much.
-	Work []string `json:"work,omitempty"`
+	Work []message.Message `json:"work,omitempty"`
 	// Coverage says which work the release controls. Risks repeats its gaps.
 	Coverage coverage.Coverage `json:"coverage,omitzero"`
-
-	detectsMessage message.Message // Detects with its code
-	assumesMessage message.Message
-	skipsMessage   message.Message
-	workMessages   []message.Message
 }
-
-// DetectsMessage returns Detects in the form that the panel translates.
-func (f *Forecast) DetectsMessage() message.Message { return f.detectsMessage.OrText(f.Detects) }
-
-// AssumesMessage returns Assumes in the form that the panel translates.
-func (f *Forecast) AssumesMessage() message.Message { return f.assumesMessage.OrText(f.Assumes) }
 
 // Foreseen is the forecast for one step.
 type Foreseen struct {
 	plan.Step
-	Documents int           `json:"documents"`
-	Writes    int           `json:"writes"` // number of documents that make processes write to the registry
-	AtLeast   time.Duration `json:"atLeast"`
-	From      time.Duration `json:"from"` // minimum time since the beginning of the release
-	WaitsFor  string        `json:"waitsFor"`
+	Documents int             `json:"documents"`
+	Writes    int             `json:"writes"` // number of documents that make processes write to the registry
+	AtLeast   time.Duration   `json:"atLeast"`
+	From      time.Duration   `json:"from"` // minimum time since the beginning of the release
+	WaitsFor  message.Message `json:"waitsFor"`
 }
 
 // Look returns the forecast for a release. If a rule forbids a step, it returns the error of that
@@ -124,10 +113,10 @@ func Look(p *plan.Plan, e Estate) (*Forecast, error) {
 	e.Jitter = cmp.Or(p.Jitter, e.Jitter)
 	e, assumes := estimateTraffic(e)
 	t := previewTimeline(*p, e)
-	f := &Forecast{Timeline: t, Coverage: e.Coverage, Likely: t.Left, AtMost: t.LeftAtMost, Assumes: assumes.String(), assumesMessage: assumes}
+	f := &Forecast{Timeline: t, Coverage: e.Coverage, Likely: t.Left, AtMost: t.LeftAtMost, Assumes: assumes}
 	f.addSteps(p, ch, docs)
 	detects, healthRisks := forecastFaultDetection(p, e)
-	f.Detects, f.detectsMessage = detects.String(), detects
+	f.Detects = detects
 	f.Risks = slices.Concat(healthRisks, findRisks(p, e), f.applyTimeWindows(p.Caps, e.Now))
 	f.addSkips(p, e)
 	f.addWork(p, e)
@@ -148,10 +137,7 @@ func drainCheckInterval(p *plan.Plan) time.Duration {
 }
 
 // WaitsFor describes the condition for the end of a step, without hold time and gates.
-func WaitsFor(p *plan.Plan, s plan.Step) string { return WaitsForMessage(p, s).String() }
-
-// WaitsForMessage returns the result of [WaitsFor] in the form that the panel translates.
-func WaitsForMessage(p *plan.Plan, s plan.Step) message.Message {
+func WaitsFor(p *plan.Plan, s plan.Step) message.Message {
 	switch s.Kind {
 	case plan.Close:
 		parts := []message.Message{textUntilConverged.New(), textUntilNoRequestsInFlight.New(drainCheckInterval(p))}

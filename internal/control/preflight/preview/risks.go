@@ -16,35 +16,26 @@ import (
 
 // Risk describes a possible problem of a release.
 type Risk struct {
-	Field string `json:"field"` // of the plan; "" if the plan is not the cause
-	Text  string `json:"text"`
-	Mend  string `json:"mend,omitempty"` // what the operator can do
+	Field string          `json:"field"` // of the plan; "" if the plan is not the cause
+	Text  message.Message `json:"text"`
+	Mend  message.Message `json:"mend,omitzero"` // what the operator can do
 	// Code identifies the kind of risk. docs/troubleshooting.md explains each.
 	Code string `json:"code,omitempty"`
-
-	text, remedy message.Message // Text and Mend with their codes
 }
 
 // newRisk returns a risk with the code of its text.
 func newRisk(field string, text message.Message, remedies ...message.Message) Risk {
-	remedy := message.Join(remedies...)
-	return Risk{Field: field, Text: text.String(), Mend: remedy.String(), Code: strings.TrimPrefix(text.Code(), "risk."), text: text, remedy: remedy}
-}
-
-// Messages returns Text and Mend in the form that the panel translates. They have no code if the risk
-// does not come from this package.
-func (r Risk) Messages() (text, remedy message.Message) {
-	return r.text.OrText(r.Text), r.remedy.OrText(r.Mend)
+	return Risk{Field: field, Text: text, Mend: message.Join(remedies...), Code: strings.TrimPrefix(text.Code(), "risk.")}
 }
 
 // String returns the risk as one line of text.
 func (r Risk) String() string {
-	text := r.Text
+	text := r.Text.String()
 	if r.Field != "" {
 		text = r.Field + ": " + text
 	}
 	if r.Mend != "" {
-		text += " (" + r.Mend + ")"
+		text += " (" + r.Mend.String() + ")"
 	}
 	if r.Code != "" {
 		text += " [" + r.Code + "]"

@@ -14,15 +14,11 @@ var (
 	textSkipsIfDown = message.Declare("skips.if-down", "skips the baseline and the load test if it deploys a service that is down, and the ramp too if both colours are down (no report from a colour of %s)")
 )
 
-// SkipsMessage returns Skips in the form that the panel translates.
-func (f *Forecast) SkipsMessage() message.Message { return f.skipsMessage.OrText(f.Skips) }
-
 // addSkips says which safety steps the release would skip.
 func (f *Forecast) addSkips(p *plan.Plan, e Estate) {
 	skipped := message.Join(response.SkippedByPlan(p), paceOf(p, e).SkippedByTraffic(), skippedByFix(p, e))
 	if !skipped.IsZero() {
-		f.skipsMessage = textSkips.New(skipped)
-		f.Skips = f.skipsMessage.String()
+		f.Skips = textSkips.New(skipped)
 	}
 }
 

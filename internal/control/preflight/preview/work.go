@@ -27,9 +27,6 @@ var (
 	textMigrates         = message.Declare("work.migrates", "step 1 migrates the group")
 )
 
-// WorkMessages returns Work in the form that the panel translates.
-func (f *Forecast) WorkMessages() []message.Message { return f.workMessages }
-
 // addWork adds the consumer groups and jobs of the running code.
 func (f *Forecast) addWork(p *plan.Plan, e Estate) {
 	if e.Channel == nil {
@@ -40,8 +37,7 @@ func (f *Forecast) addWork(p *plan.Plan, e Estate) {
 		migrates[g.WorkName] = g.Obstacle.IsZero()
 	}
 	for _, w := range difference.Compare(e.Channel, e.Reports, nil).Work() {
-		line := describeWork(p, e, w, migrates[w.WorkName])
-		f.Work, f.workMessages = append(f.Work, line.String()), append(f.workMessages, line)
+		f.Work = append(f.Work, describeWork(p, e, w, migrates[w.WorkName]))
 	}
 }
 

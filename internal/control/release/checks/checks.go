@@ -185,7 +185,7 @@ func reportsUnreadable(s *Snapshot, _ *Memory) Result {
 	if s.Fleet == nil || s.Fleet.UnreadableFor < clock.OutageTimeout || !s.Moment.AwaitsResponse() {
 		return Result{}
 	}
-	failure := gates.GateError{Gate: s.Record.HealthGate().Name, Answer: verdict.Answer{Verdict: verdict.NoAnswer, Text: s.Fleet.Unreadable.Error()}}
+	failure := gates.GateError{Gate: s.Record.HealthGate().Name, Answer: verdict.Answer{Verdict: verdict.NoAnswer, Text: message.OfError(s.Fleet.Unreadable)}}
 	return Result{Input: record.Fail, Why: failure.Message()}
 }
 

@@ -58,7 +58,7 @@ var (
 
 // Message returns the text of the error in the form that the panel translates.
 func (e *GateError) Message() message.Message {
-	switch answer := e.Answer.Message(); {
+	switch answer := e.Answer.Text; {
 	case e.Answer.Verdict == verdict.NoData:
 		return textNoData.New(e.Gate, answer)
 	case e.Answer.Verdict != verdict.Fails:
@@ -127,7 +127,7 @@ func (g *Gates) check(ctx context.Context, c Checker, which *plan.Gate, s verdic
 		case g.turn <- struct{}{}:
 			defer func() { <-g.turn }()
 		case <-limited.Done():
-			return verdict.Answer{Verdict: verdict.NoAnswer, Text: "another gate is still being checked"}, context.Cause(ctx)
+			return verdict.Answer{Verdict: verdict.NoAnswer, Text: message.Text("another gate is still being checked")}, context.Cause(ctx)
 		}
 	}
 	answer := c.Check(limited, which, s)
@@ -307,8 +307,8 @@ func (g *Gates) waitsForCommand(ctx context.Context, rec *record.Record, a *prog
 	if text == "" {
 		return false
 	}
-	if text != a.lastAnswer.Text {
-		a.lastAnswer = verdict.Answer{Verdict: verdict.NoAnswer, Text: text}
+	if text != a.lastAnswer.Text.String() {
+		a.lastAnswer = verdict.Answer{Verdict: verdict.NoAnswer, Text: message.Text(text)}
 		g.Report(rec, a.gate.Name, a.lastAnswer)
 	}
 	a.hasPassed, a.nextCheck = false, time.Now().Add(commandPollInterval)

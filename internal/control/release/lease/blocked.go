@@ -65,7 +65,8 @@ func (w *waits) blocked(now time.Time) (b timeline.Blocked) {
 	countByKind := map[fleet.BlockerKind]int{}
 	for _, blocker := range blockers {
 		if countByKind[blocker.Kind]++; countByKind[blocker.Kind] <= maxBlockersOfKind {
-			b.Processes = append(b.Processes, fleet.WithDetail(blocker, cleaned(blocker.Message())))
+			blocker.Detail = cleaned(blocker.Detail)
+			b.Processes = append(b.Processes, blocker)
 		}
 	}
 	b.Omitted = len(blockers) - len(b.Processes)
@@ -150,7 +151,7 @@ func (l *Lease) RecordGate(name string, a verdict.Answer, isPending bool) {
 		}
 		w.gates = slices.DeleteFunc(w.gates, func(g timeline.PendingGate) bool { return g.Name == name })
 		if isPending {
-			w.gates = append(w.gates, timeline.PendingGate{Name: name, Verdict: a.Verdict, Text: cleaned(a.Message()).Coded()})
+			w.gates = append(w.gates, timeline.PendingGate{Name: name, Verdict: a.Verdict, Text: cleaned(a.Text).Coded()})
 			slices.SortFunc(w.gates, func(x, y timeline.PendingGate) int { return cmp.Compare(x.Name, y.Name) })
 		}
 	})
@@ -200,7 +201,9 @@ func (d *List) setBlocked(h Heartbeat, b timeline.Blocked) {
 	}
 	s := storedBlocked{Runner: h.ID, Revision: h.Revision, Since: b.Since, Omitted: b.Omitted, Gates: b.Gates, Platform: b.Platform, LacksCommand: b.LacksCommand}
 	for _, p := range b.Processes {
-		s.Processes = append(s.Processes, storedBlocker{fleet.WithDetail(p, message.Message{}), p.Message().Coded()})
+		text := p.Detail.Coded()
+		p.Detail = message.Message{}
+		s.Processes = append(s.Processes, storedBlocker{p, text})
 	}
 	encoded, _ := json.Marshal(s) // these fields always encode
 	d.Blocked = string(encoded)
@@ -214,7 +217,8 @@ func (d *List) BlockedAt(revision int64, now time.Time) timeline.Blocked {
 	}
 	b := timeline.Blocked{Since: s.Since, Omitted: s.Omitted, Gates: s.Gates, Platform: s.Platform, LacksCommand: s.LacksCommand}
 	for _, p := range s.Processes {
-		b.Processes = append(b.Processes, fleet.WithDetail(p.Blocker, p.Text.Message))
+		p.Detail = p.Text.Message
+		b.Processes = append(b.Processes, p.Blocker)
 	}
 	return b
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/status/timeline"
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
 	"github.com/bluegreen-go/bluegreen/internal/control/verdict"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -47,7 +48,7 @@ func TestOtherProcessesReadWhatTheRunnerWaitsFor(t *testing.T) {
 			t.Errorf("got %q, want the reason for which the drain check has begun again", got.Lines())
 		}
 		l.RecordEvent(store.Certified{})
-		l.RecordGate("up", verdict.Answer{Verdict: verdict.NoAnswer, Text: "http://a:pw0@gate/pw0"}, true)
+		l.RecordGate("up", verdict.Answer{Verdict: verdict.NoAnswer, Text: message.Text("http://a:pw0@gate/pw0")}, true)
 		if got := strings.Join(read(0, 7).Lines(), "; "); got != "gate up: no answer: http://gate/…" {
 			t.Errorf("got %q, want only the gate, without secrets", got)
 		}

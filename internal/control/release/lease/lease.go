@@ -235,7 +235,7 @@ func (l *Lease) SetReadRevision(release string, revision int64) {
 func (l *Lease) recordDelay(s store.Settling) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.waitReason = s.Message()
+	l.waitReason = s.What
 	l.waitEndTime = clock.Now().Add(s.For).Truncate(time.Millisecond)
 	l.changeSignal.Notify()
 }

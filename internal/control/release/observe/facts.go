@@ -382,7 +382,7 @@ func (r Reader) CheckAbortPossible(ctx context.Context, rec *record.Record) erro
 	if err != nil {
 		return err
 	}
-	if st.Unreadable != "" {
+	if !st.Unreadable.IsZero() {
 		return textOldCodeUnknown.NewError(rec.Channel, st.Unreadable)
 	}
 	now := *rec // other goroutines read the record

@@ -5,7 +5,6 @@ package observe
 import (
 	"cmp"
 	"context"
-	"errors"
 	"sync/atomic"
 	"time"
 
@@ -21,6 +20,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
 	"github.com/bluegreen-go/bluegreen/internal/control/verdict"
 	"github.com/bluegreen-go/bluegreen/internal/control/verdict/finding"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/report/appconfig"
 	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 )
@@ -243,7 +243,7 @@ func (o *Observer) compareColors(ctx context.Context, f *checks.Fleet, state mon
 		}
 		a := *g.answer
 		if a.Verdict == verdict.NoAnswer {
-			f.Unreadable = errors.New(a.Text)
+			f.Unreadable = message.Error(a.Text, nil)
 			c.ReportedUntil = time.Time{}
 		}
 		if g.failures > g.Bear {

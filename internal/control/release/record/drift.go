@@ -13,8 +13,8 @@ import (
 // Drift describes each changed service of a completed release that has got another version since then, or has
 // left the channel. A rollback would undo more than the release has done, or less.
 func (r *Record) Drift(st *store.Status) (found []string) {
-	if st.Unreadable != "" {
-		return []string{"it is unknown which versions run now: " + st.Unreadable}
+	if !st.Unreadable.IsZero() {
+		return []string{"it is unknown which versions run now: " + st.Unreadable.String()}
 	}
 	for _, service := range selectServices(r.KnownServices(), r.DeploysService) {
 		c := r.ChangeOf(service)

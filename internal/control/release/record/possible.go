@@ -164,7 +164,7 @@ func (r *Record) reportsOldCode(p store.Process) bool {
 // back; a command or a URL may have queued restarts, so their colour stays unknown.
 func (r *Record) RecordUntouchedColor(st *store.Status) {
 	second := r.First().Other()
-	isTouched := st.Unreadable != "" || slices.ContainsFunc(st.Processes, func(p store.Process) bool { return p.Color == second && !r.reportsOldCode(p) })
+	isTouched := !st.Unreadable.IsZero() || slices.ContainsFunc(st.Processes, func(p store.Process) bool { return p.Color == second && !r.reportsOldCode(p) })
 	isUntouchedByHand := r.plan.Deploy.Manual && !isTouched
 	if r.plan.Deploy.Controller != nil || r.plan.IsConfigOnly() || isUntouchedByHand {
 		r.Code = r.Code.With(second, ColorCode{Runs: OldCode, Wants: OldCode})

@@ -27,7 +27,7 @@ func (r *Record) WithoutCurrentServices(calls []Deployment, st *store.Status) (n
 // worksWithVersion reports whether a drained colour has all its processes of a service, with the version, and none hangs.
 func worksWithVersion(st *store.Status, service string, color sdk.Color, version string) bool {
 	i := slices.IndexFunc(st.Certificates, func(c *store.Certificate) bool { return c.Color == color })
-	if i < 0 || st.Unreadable != "" {
+	if i < 0 || !st.Unreadable.IsZero() {
 		return false
 	}
 	cert := st.Certificates[i]

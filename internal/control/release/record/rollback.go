@@ -168,8 +168,8 @@ func (r *Record) whyRollbackMustDeploy(st *store.Status, lost []string) string {
 		return r.DescribeLostOldCode(lost[0])
 	case phase != plan.Redeploying:
 		return ""
-	case st.Unreadable != "":
-		return "it is unknown whether the old code still runs: " + st.Unreadable
+	case !st.Unreadable.IsZero():
+		return "it is unknown whether the old code still runs: " + st.Unreadable.String()
 	case st.Channel.StageOf(second) == sdk.Out:
 		return r.whyOldCodeCannotServe(st, second)
 	}
@@ -183,7 +183,7 @@ func (r *Record) DescribeLostOldCode(service string) string {
 
 // recordDownAtRollback records the services that are down, and that a rollback cannot mend.
 func (r *Record) recordDownAtRollback(st *store.Status) {
-	if st.Unreadable != "" {
+	if !st.Unreadable.IsZero() {
 		return
 	}
 	down := map[string]string{}

@@ -33,7 +33,7 @@ func (r *Record) ServiceStates(st *store.Status, color sdk.Color, registered map
 	states := map[string]fleet.ServiceState{}
 	for _, service := range st.Channel.Services {
 		states[service] = fleet.StateOf(service, color, processes[service], fleet.Doubts{
-			IsUnreadable: st.Unreadable != "",
+			IsUnreadable: !st.Unreadable.IsZero(),
 			IsRegistered: registered[ServiceColor{Service: service, Color: color}],
 			IsReached: slices.ContainsFunc(st.Faults, func(f fleet.Blocker) bool {
 				return f.Kind == fleet.KindUnlisted && f.Service == service && f.Color == color

@@ -52,7 +52,7 @@ func (r *Record) hasNoAcceptedDeployment() bool {
 // HasDeployedNothing reports whether the deployment has only returned errors, and the first colour still runs each
 // changed service with the old code alone. Such a release can end without its script.
 func (r *Record) HasDeployedNothing(st *store.Status) bool {
-	if !r.hasNoAcceptedDeployment() || st.Unreadable != "" {
+	if !r.hasNoAcceptedDeployment() || !st.Unreadable.IsZero() {
 		return false
 	}
 	isRunning := map[string]bool{}

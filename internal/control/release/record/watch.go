@@ -201,7 +201,7 @@ func (r *Record) AddVerdict(c Change, watch monitor.State, health verdict.Answer
 	c.watch = &watch
 	misleads := (!watch.Harm.IsZero() || watch.Episode.Exists()) && HealthState(health) == verdict.Healthy // two colours that fail alike pass their comparison
 	if r.Step().Phase != plan.Balancing && !misleads {                                                     // a verdict on the second colour is about its hosts
-		c.Health, c.healthText = health.Text, health.Message()
+		c.Health, c.healthText = health.Text.String(), health.Text
 		c.HealthState = HealthState(health)
 	}
 	if c.Input == Ask {

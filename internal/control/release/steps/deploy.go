@@ -190,7 +190,7 @@ func renewCertificate(ctx context.Context, rec *record.Record, s *store.Store, c
 // running processes, and waits until they are idle.
 func brokenServices(st *store.Status, d record.Deployment) []string {
 	i := slices.IndexFunc(st.Certificates, func(c *store.Certificate) bool { return c.Color == d.Color })
-	if i < 0 || st.Unreadable != "" {
+	if i < 0 || !st.Unreadable.IsZero() {
 		return nil
 	}
 	cert := st.Certificates[i]

@@ -93,7 +93,9 @@ func (a *account) isIdle(color sdk.Color) bool {
 }
 
 // lacksReports reports whether requests may fail without being counted.
-func (a *account) lacksReports() bool { return a.Status.Unreadable != "" || len(a.Status.Faults) > 0 }
+func (a *account) lacksReports() bool {
+	return !a.Status.Unreadable.IsZero() || len(a.Status.Faults) > 0
+}
 
 // usersByRecord returns what the runner has stored with its last change.
 func (a *account) usersByRecord() (u Users) {

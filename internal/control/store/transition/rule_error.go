@@ -1,8 +1,6 @@
 package transition
 
 import (
-	"fmt"
-
 	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -23,26 +21,20 @@ const (
 type RuleError struct {
 	Rule    Rule
 	Channel string
-	Detail  string
-
-	detail error // Detail with its codes
+	Detail  message.Message
 }
 
 // Error returns the channel and the reason.
-func (e *RuleError) Error() string { return fmt.Sprintf("channel %s: %s", e.Channel, e.Detail) }
+func (e *RuleError) Error() string { return e.Message().String() }
 
-// Message returns the text of the error in the form that the panel translates.
+// Message returns the text of the error with its codes.
 func (e *RuleError) Message() message.Message {
-	detail := message.Text(e.Detail)
-	if e.detail != nil {
-		detail = message.OfError(e.detail).OrText(e.Detail)
-	}
-	return textRefused.New(e.Channel, detail)
+	return textRefused.New(e.Channel, e.Detail)
 }
 
 // NewRuleError returns a [*RuleError] with the text of detail. It does not wrap detail.
 func NewRuleError(rule Rule, ch *sdk.Channel, detail error) error {
-	return &RuleError{Rule: rule, Channel: ch.Name, Detail: detail.Error(), detail: detail}
+	return &RuleError{Rule: rule, Channel: ch.Name, Detail: message.OfError(detail)}
 }
 
 var textRefused = message.Declare("store.refused", "channel %s: %s")

@@ -14,6 +14,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/fleet"
 	"github.com/bluegreen-go/bluegreen/internal/control/status"
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/job"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -36,13 +37,13 @@ func (w *runTracker) pendingShards(s *jobStatus) (holds []fleet.Blocker, left []
 		if w.lane != "" {
 			fired = it.InLane
 		}
-		hold := fleet.Blocker{Kind: fleet.KindBehind, Service: s.Service, Color: s.memberColor(it.Next), Detail: fmt.Sprintf("shard %d has not started", i)}
+		hold := fleet.Blocker{Kind: fleet.KindBehind, Service: s.Service, Color: s.memberColor(it.Next), Detail: message.Text(fmt.Sprintf("shard %d has not started", i))}
 		switch {
 		case it.State == status.ItemUnreadable:
-			hold.Detail = fmt.Sprintf("shard %d: %s", i, it.Note)
+			hold.Detail = message.Text(fmt.Sprintf("shard %d: %s", i, it.Note))
 		case it.State == status.ItemRunning && (fired.Before(w.triggerTime) || (it.Lane == "") == (w.lane == "")):
 			hold.Kind, hold.Color, hold.Host = fleet.KindBusy, s.memberColor(it.By), it.Host
-			hold.Detail = fmt.Sprintf("shard %d runs on %s", i, it.Host)
+			hold.Detail = message.Text(fmt.Sprintf("shard %d runs on %s", i, it.Host))
 		case !fired.Before(w.triggerTime) && it.Token > w.previousRunTokens[i]:
 			continue
 		case !fired.Before(w.triggerTime):
@@ -138,5 +139,5 @@ func newRunTimeoutError(e jobEditArgs, after time.Duration, blockers []string, h
 		}
 		text.WriteString("\n  " + h.String())
 	}
-	return exit.NewBlockedError(text.String(), &store.WaitError{What: "the run of job " + e.job, After: after, Holds: holds, Cause: cause})
+	return exit.NewBlockedError(text.String(), &store.WaitError{What: message.Text("the run of job " + e.job), After: after, Holds: holds, Cause: cause})
 }

@@ -214,8 +214,8 @@ func lintPlan(name, content string) ([]store.Finding, error) {
 			return nil, err
 		}
 		for _, r := range f.Risks {
-			fix, code := r.Mend, r.Code
-			r.Mend, r.Code = "", ""
+			fix, code := r.Mend.String(), r.Code
+			r.Mend, r.Code = message.Message{}, ""
 			found = append(found, store.Finding{Severity: store.SeverityNotice, Where: where, Text: r.String(), Mend: fix, Code: code})
 		}
 	}

@@ -145,8 +145,8 @@ func writeChannelStatus(out io.Writer, st *store.Status, isShort bool) {
 		rows = append(rows, []string{"When empty:", string(ch.WhenEmpty)})
 	}
 	rows = append(rows, []string{"Converged:", fmt.Sprintf("%d of %s", st.Converged, status.Count(st.Expected()))})
-	if st.Unreadable != "" {
-		rows = append(rows, []string{"Agents:", "UNREADABLE: " + st.Unreadable})
+	if !st.Unreadable.IsZero() {
+		rows = append(rows, []string{"Agents:", "UNREADABLE: " + st.Unreadable.String()})
 	}
 	printer.WriteTable(out, rows)
 	writeColors(out, st, isShort)

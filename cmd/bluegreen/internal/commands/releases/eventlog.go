@@ -62,7 +62,7 @@ func (l *eventLog) logGate(r gates.GateResult) {
 	health := r.Answer.Verdict
 	if r.Answer.Health != nil && health != verdict.NoAnswer {
 		if (l.isVerbose || len(r.Answer.Health.Awaited) > 0) && !l.areUsersHurt {
-			l.writeLine(time.Now(), timeline.Gate, r.Answer.Text)
+			l.writeLine(time.Now(), timeline.Gate, r.Answer.Text.String())
 		}
 		return
 	}
@@ -79,7 +79,7 @@ func (l *eventLog) logGate(r gates.GateResult) {
 }
 
 func describeGate(r gates.GateResult) string {
-	return fmt.Sprintf("%s: %s: %s", r.Gate, r.Answer.Verdict, status.OneLine(r.Answer.Text))
+	return fmt.Sprintf("%s: %s: %s", r.Gate, r.Answer.Verdict, status.OneLine(r.Answer.Text.String()))
 }
 
 // hasSaid reports whether the last event with a reason had this one.
