@@ -45,6 +45,7 @@ func (m Message) OrText(text string) Message {
 // which get every argument as a translated string: they use only %s and %[n]s. If formats lacks the
 // code, Translate returns the English text and false.
 func (m Message) Translate(formats map[string]string) (text string, ok bool) {
+	m = m.Whole()
 	format, ok := formats[m.code]
 	if !ok {
 		return m.text, false

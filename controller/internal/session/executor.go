@@ -15,6 +15,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/release"
 	"github.com/bluegreen-go/bluegreen/internal/control/release/observe"
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -147,7 +148,7 @@ func (e *executor) Deploy(ctx context.Context, d record.Deployment) error {
 // await blocks until check finds no shortage. It returns an error at once if pods are stuck.
 func (e *executor) await(ctx context.Context, check func(*cluster.View, *State) ([]cluster.Shortage, error)) error {
 	reason := "no time was left"
-	defer release.ReportWait(ctx, "")
+	defer release.ReportWait(ctx, message.Message{})
 	for {
 		shortages, err := e.poll(ctx, check)
 		if i := slices.IndexFunc(shortages, func(s cluster.Shortage) bool { return s.IsStuck }); i >= 0 {
@@ -158,7 +159,7 @@ func (e *executor) await(ctx context.Context, check func(*cluster.View, *State) 
 			return nil
 		case err == nil:
 			reason = shortages[0].Text
-			release.ReportWait(ctx, reason)
+			release.ReportWait(ctx, message.Text(reason))
 		case ctx.Err() == nil:
 			reason = err.Error()
 		}

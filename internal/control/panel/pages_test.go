@@ -56,7 +56,7 @@ func allDataSourceOptions(name string) []Option {
 		}),
 		WithServices(func(context.Context) ([]string, error) { return []string{name}, errors.New(name) }),
 		WithRisks(func([]sdk.Report, []string) []preview.Risk {
-			return []preview.Risk{{Field: name, Text: "close " + name, Mend: name}}
+			return []preview.Risk{{Field: name, Text: message.Text("close " + name), Mend: message.Text(name)}}
 		}),
 		WithLocalUser(name),
 	}

@@ -119,7 +119,7 @@ func TestReleasePageNamesWorkThatIsNotControlled(t *testing.T) {
 func TestPreviewShowsRisksAndInputWarnings(t *testing.T) {
 	memnet.Test(t, func(t *testing.T) {
 		e := newTestPanel(t, WithRisks(func(reports []sdk.Report, services []string) []preview.Risk {
-			return []preview.Risk{{Text: fmt.Sprint(len(reports), services)}}
+			return []preview.Risk{{Text: message.Text(fmt.Sprint(len(reports), services))}}
 		}))
 		text := strings.Replace(planWithCommand, "{manual: true}", "{manual: true, services: [order，payment]}", 1)
 		for lang, want := range map[string]string{"en": "the comma is full-width", "zh": "全角逗号"} {

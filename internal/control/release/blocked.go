@@ -11,6 +11,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/control/status/timeline"
 	"github.com/bluegreen-go/bluegreen/internal/control/verdict"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 )
 
 // Blocked returns what the runner of a release waits for, as its last heartbeat says. The result is empty if the runner
@@ -25,9 +26,9 @@ func (r *Runner) Blocked(ctx context.Context, rec *record.Record) (timeline.Bloc
 
 type leaseKey struct{}
 
-// ReportWait tells all displays what a [steps.Deployer] or a [Controller] waits for; "" ends the wait. ctx is the context
+// ReportWait tells all displays what a [steps.Deployer] or a [Controller] waits for; zero ends the wait. ctx is the context
 // that the runner has passed to it. With any other context, ReportWait does nothing.
-func ReportWait(ctx context.Context, reason string) {
+func ReportWait(ctx context.Context, reason message.Message) {
 	if l, ok := ctx.Value(leaseKey{}).(*lease.Lease); ok {
 		l.RecordPlatformWait(reason)
 	}

@@ -3,7 +3,6 @@ package release
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"time"
@@ -125,14 +124,8 @@ func (r *Runner) AwaitTaken(ctx context.Context, rec *record.Record) error {
 }
 
 // Waits returns the condition that a process of the channel's release waits for, and the minimum
-// time left. It returns "" if no wait has a known end.
-func (r *Runner) Waits(ctx context.Context, channel string) (what string, left time.Duration, err error) {
-	m, left, err := r.WaitMessage(ctx, channel)
-	return m.String(), left, err
-}
-
-// WaitMessage is like [Runner.Waits], but returns the condition in the form that the panel translates.
-func (r *Runner) WaitMessage(ctx context.Context, channel string) (what message.Message, left time.Duration, err error) {
+// time left. It returns the zero Message if no wait has a known end.
+func (r *Runner) Waits(ctx context.Context, channel string) (what message.Message, left time.Duration, err error) {
 	d, err := lease.Load(ctx, r.store, channel)
 	if err != nil {
 		return what, 0, err
@@ -140,11 +133,9 @@ func (r *Runner) WaitMessage(ctx context.Context, channel string) (what message.
 	if h := d.NewestHeartbeat(); h != nil && time.Since(h.At) > 2*lease.HeartbeatInterval && isHeartbeatRecent(h) {
 		return timeline.SilentRunner.New(time.Since(h.At).Round(time.Second)), time.Until(h.At.Add(lease.HeartbeatTimeout)), nil
 	}
-	var coded message.Message
-	_ = json.Unmarshal([]byte(d.WaitMessage), &coded) // without it, the text has no code
 	for _, h := range d.Runners {
 		if until := time.Until(h.Until); until > left {
-			what = coded.OrText(h.Wait)
+			what = h.Wait
 			left = until
 		}
 	}

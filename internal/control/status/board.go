@@ -20,15 +20,15 @@ type Board struct {
 	*store.Status
 	// Release is the last release of the channel. It is nil if there never was one.
 	Release *record.Record `json:"release,omitempty"`
-	// Unattended explains that no process runs the release, and how to continue. It is "" if a
+	// Unattended explains that no process runs the release, and how to continue. It is zero if a
 	// process may be running it.
-	Unattended string `json:"unattended,omitempty"`
+	Unattended message.Message `json:"unattended,omitzero"`
 	// HoldLeft is the remaining time for which the release holds the current step.
 	HoldLeft time.Duration `json:"holdLeft,omitempty"`
 	// WaitsFor is the condition that the step waits for, if the wait has a known end. WaitLeft is
 	// the minimum time left.
-	WaitsFor string        `json:"waitsFor,omitempty"`
-	WaitLeft time.Duration `json:"waitLeft,omitempty"`
+	WaitsFor message.Message `json:"waitsFor,omitzero"`
+	WaitLeft time.Duration   `json:"waitLeft,omitempty"`
 	// Measured is the number of requests per minute that the share has given to each colour under the
 	// present rules, see [verdict.Drawn]. It is nil if there are none.
 	Measured *sdk.PerColor[int64] `json:"measured,omitempty"`
@@ -38,13 +38,6 @@ type Board struct {
 	Harm string `json:"harm,omitempty"`
 	// Timeline is the account of Release. It is nil without one, and during a release by hand.
 	Timeline *timeline.Timeline `json:"-"`
-
-	noRunnerMessage, waitMessage message.Message // Unattended and WaitsFor with their codes
-}
-
-// Messages returns Unattended and WaitsFor in the form that the panel translates.
-func (b *Board) Messages() (unattended, waitsFor message.Message) {
-	return b.noRunnerMessage.OrText(b.Unattended), b.waitMessage.OrText(b.WaitsFor)
 }
 
 // Verdict returns the text of Health. While the colours are not compared, it returns Harm, the last
@@ -96,6 +89,7 @@ func (w *Watcher) LookWith(ctx context.Context, reports []sdk.Report, unreadable
 	}
 	b := &Board{Status: st}
 	var blocked timeline.Blocked
+	var isUnattended bool
 	rec, err := w.runner.Get(ctx, w.channel)
 	switch {
 	case errors.Is(err, record.ErrNoRelease):
@@ -104,19 +98,17 @@ func (w *Watcher) LookWith(ctx context.Context, reports []sdk.Report, unreadable
 	default:
 		b.Release = rec
 		if err := w.runner.Attended(ctx, rec); err != nil {
-			b.Unattended = Line(err)
-			if e, ok := errors.AsType[*release.UnattendedError](err); ok {
-				b.noRunnerMessage = e.Message()
-			}
+			b.Unattended = message.OfError(err).Abridge(Line(err))
+			_, isUnattended = errors.AsType[*release.UnattendedError](err)
 		}
 		if !rec.State.Over() {
-			if b.waitMessage, b.WaitLeft, err = w.runner.WaitMessage(ctx, w.channel); err != nil {
+			if b.WaitsFor, b.WaitLeft, err = w.runner.Waits(ctx, w.channel); err != nil {
 				return nil, err
 			}
 			if blocked, err = w.runner.Blocked(ctx, rec); err != nil {
 				return nil, err
 			}
-			b.WaitsFor, b.WaitLeft = b.waitMessage.String(), b.WaitLeft.Round(time.Second)
+			b.WaitLeft = b.WaitLeft.Round(time.Second)
 		}
 		if rec.State.Status == record.Holding {
 			b.HoldLeft = max(0, time.Until(rec.Since.Add(rec.Step().Hold))).Round(time.Second)
@@ -132,7 +124,7 @@ func (w *Watcher) LookWith(ctx context.Context, reports []sdk.Report, unreadable
 	if rec != nil && !record.IsByHand(rec, b.Channel) {
 		b.Timeline = timeline.Of(rec, timeline.Input{
 			Now: time.Now(), Status: st, Reports: reports, Health: b.Health,
-			Wait: b.waitMessage, WaitLeft: b.WaitLeft, Blocked: blocked, IsUnattended: !b.noRunnerMessage.IsZero(),
+			Wait: b.WaitsFor, WaitLeft: b.WaitLeft, Blocked: blocked, IsUnattended: isUnattended,
 		})
 		b.Health = b.Timeline.Health
 	}

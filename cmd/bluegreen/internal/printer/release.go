@@ -86,7 +86,7 @@ func writeTrouble(out io.Writer, b *status.Board) {
 	WriteCause(out, rec)
 	WriteSuspicion(out, t)
 	if t.Next.Command == "" || rec.ParsedPlan().Deploy.Controller != nil { // otherwise the next action covers it
-		WriteFact(out, "problem", b.Unattended)
+		WriteFact(out, "problem", b.Unattended.String())
 	}
 	if b.Status != nil {
 		for _, f := range b.Faults {

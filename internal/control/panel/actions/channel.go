@@ -33,7 +33,7 @@ type channelForm struct {
 	OtherServices    string // chosen services that are not known yet, separated by commas
 	NoInstancePolicy sdk.WhenEmpty
 	Error            string
-	RegistryError    string // why the registry cannot be read
+	RegistryError    error // why the registry cannot be read
 }
 
 type serviceChoice struct {
@@ -69,7 +69,7 @@ func (h *ChannelHandler) writeForm(w http.ResponseWriter, r *http.Request, c cha
 	var registered []string
 	if h.RegisteredServices != nil {
 		if registered, err = h.RegisteredServices(r.Context()); err != nil {
-			c.RegistryError = err.Error()
+			c.RegistryError = err
 		}
 	}
 	c.Services, c.OtherServices = listServiceChoices(known, registered, chosen, c.Channel, rules.Channels())

@@ -43,7 +43,7 @@ type moveForm struct {
 	Release           string // the suggested name; for an abort, the release that it aborts
 	SuggestedPercents plan.Percents
 	MayForceStep      bool // the user may force a wait
-	Error             string
+	Error             error
 	Health            render.HealthView
 }
 
@@ -88,9 +88,9 @@ func (h *MoveHandler) Confirm(w http.ResponseWriter, r *http.Request) {
 		at = seen // the revision on the user's page, which may be older
 	}
 	m.Percent = manual.SharePercent(doc.Channel, m.Color)
-	problem := ""
+	var problem error
 	if text := r.FormValue("percent"); text != "" {
-		problem = readPercent(text, &m)
+		problem = m.Percent.UnmarshalText([]byte(text))
 	}
 	release := suggestReleaseName(doc.Release.ID, time.Now())
 	if m.Kind == manual.Abort {
@@ -119,18 +119,10 @@ func chosenPercent(number, slider, shown string) string {
 	return slider
 }
 
-// readPercent sets the share of a move from a text. It returns the error in the text, or "".
-func readPercent(text string, m *manual.Move) string {
-	if err := m.Percent.UnmarshalText([]byte(text)); err != nil {
-		return err.Error()
-	}
-	return ""
-}
-
 func (h *MoveHandler) writeForm(w http.ResponseWriter, r *http.Request, q moveForm) {
 	v := h.Writer.Views(r)
 	status := http.StatusOK
-	if q.Error != "" {
+	if q.Error != nil {
 		status = http.StatusUnprocessableEntity
 	}
 	q.SuggestedPercents, q.MayForceStep = append(plan.Doubling(), manual.HalfTraffic, manual.AllTraffic), auth.RoleFromRequest(r) >= auth.Admin
@@ -155,7 +147,8 @@ func (h *MoveHandler) Execute(w http.ResponseWriter, r *http.Request) {
 	}
 	release, why := strings.TrimSpace(r.PostFormValue("release")), strings.TrimSpace(r.PostFormValue("why"))
 	if m.Kind == manual.Share {
-		if problem := readPercent(chosenPercent(r.PostFormValue("percent"), r.PostFormValue("slider"), r.PostFormValue("shown")), &m); problem != "" {
+		text := chosenPercent(r.PostFormValue("percent"), r.PostFormValue("slider"), r.PostFormValue("shown"))
+		if problem := m.Percent.UnmarshalText([]byte(text)); problem != nil {
 			m.Percent = manual.SharePercent(doc.Channel, m.Color)
 			h.writeForm(w, r, moveForm{Channel: doc.Name, Revision: at, Move: m, Error: problem})
 			return

@@ -2,7 +2,6 @@ package pages
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"html/template"
 	"net/http"
@@ -56,7 +55,7 @@ func (l *LiveHandler) ShowRelease(w http.ResponseWriter, r *http.Request) {
 		if c == nil {
 			return isNew(s) // an earlier round misses a channel that was just created
 		}
-		return c.Board != nil || c.Problem != ""
+		return c.Board != nil || !c.Problem.IsZero()
 	})
 	if !s.Traffic.IsReady() {
 		ctx, cancel := context.WithTimeout(r.Context(), trafficTimeout)
@@ -64,8 +63,8 @@ func (l *LiveHandler) ShowRelease(w http.ResponseWriter, r *http.Request) {
 		s = l.Poller.AwaitSnapshot(ctx, func(s *state.Snapshot) bool { return s.Traffic.IsReady() })
 	}
 	if s.Channel(k.Channel) == nil {
-		if s.Problem != "" {
-			l.Writer.ShowErrorDetails(w, r, http.StatusBadGateway, Failure{Text: "error.nacos", Cause: errors.New(s.Problem)})
+		if s.Problem != nil {
+			l.Writer.ShowErrorDetails(w, r, http.StatusBadGateway, Failure{Text: "error.nacos", Cause: s.Problem})
 			return
 		}
 		l.Writer.ShowActionError(w, r, fmt.Errorf("channel %s: %w", k.Channel, store.ErrNotFound))

@@ -56,9 +56,9 @@ func findBlockers(c *state.Channel, now time.Time) (all []blocker) {
 	}
 	stored := storedBlockers(c)
 	if stored.LacksCommand {
-		all = append(all, blocker{Kind: "command", Details: []message.Message{message.Text(stored.Platform)}, ResponsibleRole: responsibleAdmin})
-	} else if stored.Platform != "" {
-		all = append(all, blocker{Kind: "platform", Details: []message.Message{message.Text(stored.Platform)}, ResponsibleRole: responsibleServiceOwner})
+		all = append(all, blocker{Kind: "command", Details: []message.Message{stored.Platform}, ResponsibleRole: responsibleAdmin})
+	} else if !stored.Platform.IsZero() {
+		all = append(all, blocker{Kind: "platform", Details: []message.Message{stored.Platform}, ResponsibleRole: responsibleServiceOwner})
 	}
 	processes := slices.Clone(stored.Processes)
 	if c.Board != nil && runs && now.Sub(since) > blockerGracePeriod {
@@ -100,12 +100,11 @@ func describeZeroShare(z *sdk.Zero) message.Message {
 // releaseBlockers returns the blockers of a release with a plan that its next action does not resolve.
 func releaseBlockers(c *state.Channel, rec *record.Record) (all []blocker) {
 	next := c.Timeline().Next.Command
-	isRunnerAdvised := next == string(record.Rollback) || next != "" && c.Board != nil && c.Board.Unattended != ""
+	isRunnerAdvised := next == string(record.Rollback) || next != "" && c.Board != nil && !c.Board.Unattended.IsZero()
 	if c.HasNoRunner && !isRunnerAdvised {
 		b := blocker{Kind: "runner", Command: "bluegreen run " + rec.Channel, ResponsibleRole: responsibleShellUser}
-		if c.Board != nil && c.Board.Unattended != "" {
-			unattended, _ := c.Board.Messages()
-			b.Details = []message.Message{unattended}
+		if c.Board != nil && !c.Board.Unattended.IsZero() {
+			b.Details = []message.Message{c.Board.Unattended}
 		}
 		all = append(all, b)
 	}

@@ -12,7 +12,7 @@ import (
 // callsView is the call graph of a channel, with its cross-colour calls.
 type callsView struct {
 	HasTraces                      bool // without them, cross-colour calls are unknown
-	Problem                        string
+	Problem                        error
 	Marks                          map[string]string // by service
 	Crossings                      []state.Crossing
 	Width, Height                  int
@@ -50,7 +50,7 @@ const (
 
 func newCallsView(channel *state.Channel, f state.Result[state.Traffic]) callsView {
 	ch := channel.Doc
-	out := callsView{HasTraces: f.Problem != "" || len(f.Value.Edges)+len(f.Value.Crossings) > 0, Problem: f.Problem, Marks: markFaults(channel)}
+	out := callsView{HasTraces: f.Problem != nil || len(f.Value.Edges)+len(f.Value.Crossings) > 0, Problem: f.Problem, Marks: markFaults(channel)}
 	for _, c := range f.Value.Crossings {
 		if c.Channel == ch.Name && c.Count > 0 {
 			out.Crossings = append(out.Crossings, c)

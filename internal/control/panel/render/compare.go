@@ -28,7 +28,7 @@ type compareView struct {
 	BacklogMeasuredAt time.Time // when the brokers were asked for the oldest backlog; zero: none is known
 	Source            string    // where the other values come from
 	MeasuredAt        time.Time // time of the values that do not come from the reports; zero: there are none
-	Problem           string    // why such values are missing
+	Problem           error     // why such values are missing
 	Columns           []string
 	Rows              []compareRow
 	OmittedCount      int

@@ -8,6 +8,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/panel/state"
 	"github.com/bluegreen-go/bluegreen/internal/control/status"
 	"github.com/bluegreen-go/bluegreen/internal/control/status/timeline"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -16,7 +17,7 @@ type channelsView struct {
 	IsEmpty          bool
 	ActiveCount      int
 	WaitingCount     int // releases that wait for a user
-	InvalidDocuments []string
+	InvalidDocuments []error
 }
 
 // channelRow is a channel in the list.
@@ -35,7 +36,7 @@ type channelRow struct {
 	FilterText      string // text for the filter
 	StatusChangedAt time.Time
 	NeedsOperator   bool
-	Problem         string
+	Problem         message.Message
 }
 
 func (v *Views) renderChannels(s *state.Snapshot) []live.Fragment {
@@ -63,7 +64,7 @@ func (v *Views) renderChannels(s *state.Snapshot) []live.Fragment {
 // sourceView is the data of a list that an option supplies, without its rows.
 type sourceView struct {
 	IsConnected, HasData, IsEmpty bool
-	Problem                       string
+	Problem                       error
 }
 
 func newSourceView[T any](f state.Result[[]T]) sourceView {

@@ -51,7 +51,7 @@ type summaryView struct {
 	Blockers              []blocker
 	MayOperate            bool // the user's role allows actions
 	Operation             *state.Operation
-	Problem               string
+	Problem               message.Message
 }
 
 // shareBarSegment is a colour's segment of a bar that is 1000 units wide.
@@ -94,7 +94,7 @@ func (v *Views) newSummary(k PageKey, c *state.Channel, op *state.Operation) sum
 		Health: v.Health(c), ManualMoves: offeredMoves(c, op), CanBegin: !ch.IsActive() && (c.Release == nil || c.Release.State.Over()),
 	}
 	if n.Blockers = findBlockers(c, time.Now()); c.HasNoRunner {
-		n.Problem = "" // it is a blocker
+		n.Problem = message.Message{} // it is a blocker
 	}
 	for _, color := range sdk.Colors {
 		n.Colors = append(n.Colors, newColorView(c, color))

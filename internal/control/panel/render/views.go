@@ -34,7 +34,7 @@ func Load() (map[string]*Views, error) {
 		v := &Views{Catalog: w}
 		v.Templates, err = template.New(lang).Funcs(template.FuncMap{
 			"t": w.Text, "time": i18n.Time, "color": w.Color, "path": url.PathEscape,
-			"message": w.Message, "times": i18n.WithTimes, "duration": v.formatDuration,
+			"message": w.Message, "translate": w.Translate, "times": i18n.WithTimes, "duration": v.formatDuration,
 			"error": phrase.OfError, "inerror": phrase.InError, "problem": phrase.Problem, "line": w.Line,
 			"note": phrase.Note, "difference": phrase.Difference, "job": phrase.Job, "subscription": phrase.Subscription, "routing": phrase.Routing, "reason": phrase.Reason,
 			"rowid": rowID, "tab": newSelectedTab, "move": v.MoveTitle, "moveeffect": v.moveEffect, "blocked": v.blockerTitle,

@@ -35,7 +35,7 @@ func (b Backlogs) withBrokerResult(f Result[[]Subscription]) Backlogs {
 		sum.Green += float64(s.Green.Backlog)
 		next[s.Service] = Backlog{f.ReadAt, sum}
 	}
-	if f.Problem == "" && f.HasData {
+	if f.Problem == nil && f.HasData {
 		return next
 	}
 	all := maps.Clone(b)

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
@@ -25,7 +26,7 @@ func TestBacklogsSurviveBrokerFailure(t *testing.T) {
 		{"all", Result[[]Subscription]{IsConnected: true, HasData: true, ReadAt: at(10), Value: []Subscription{
 			newSubscription("order", SubscriptionColoured, 1, 2), newSubscription("order", SubscriptionClosing, 10, 20), newSubscription("stock", SubscriptionColoured, 100, 0), newSubscription("ledger", SubscriptionSingle, 0, 0),
 		}}, "{11 22} at 10 {100 0} at 10 {111 22} at 10"},
-		{"stock alone", Result[[]Subscription]{IsConnected: true, HasData: true, ReadAt: at(20), Problem: "no broker", Value: []Subscription{newSubscription("stock", SubscriptionColoured, 5, 5)}}, "{11 22} at 10 {5 5} at 20 {16 27} at 10"},
+		{"stock alone", Result[[]Subscription]{IsConnected: true, HasData: true, ReadAt: at(20), Problem: errors.New("no broker"), Value: []Subscription{newSubscription("stock", SubscriptionColoured, 5, 5)}}, "{11 22} at 10 {5 5} at 20 {16 27} at 10"},
 		{"no page", Result[[]Subscription]{IsConnected: true}, "{11 22} at 10 {5 5} at 20 {16 27} at 10"},
 		{"no longer coloured", Result[[]Subscription]{IsConnected: true, HasData: true, ReadAt: at(30)}, "{NaN NaN} {NaN NaN} {NaN NaN}"},
 	} {

@@ -20,7 +20,7 @@ const (
 // ExternalLoads contains the result of [Sources.Loads].
 type ExternalLoads struct {
 	measuredAt time.Time
-	problem    string
+	problem    error
 	services   map[string]sdk.PerColor[ServiceLoad]
 }
 
@@ -39,7 +39,7 @@ func recentExternalLoads(f Result[map[string]sdk.PerColor[ServiceLoad]], now tim
 // LoadSource tells which values of a [LoadSample] are external loads. All others come from the reports.
 type LoadSource struct {
 	MeasuredAt       time.Time
-	Problem          string     // why external loads are missing
+	Problem          error      // why external loads are missing
 	ExternalMetrics  [][]string // names of the metrics by row; row 0 has those of all services
 	ExternalServices int        // services with at least one measured value
 }

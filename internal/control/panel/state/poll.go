@@ -14,6 +14,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/release"
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/control/status"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/report/reportread"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -32,13 +33,13 @@ func (p *Poller) Poll(ctx context.Context) *Snapshot {
 	defer cancel()
 	rules, err := p.store.Rules(ctx)
 	if err != nil {
-		s.Problem = err.Error()
+		s.Problem = err
 		return s
 	}
 	isActive := slices.ContainsFunc(rules.Channels(), (*sdk.Channel).IsActive)
 	p.externalLoads = recentExternalLoads(p.loads.latestResult(background, &p.sourceCalls, isActive), s.StartedAt)
 	for _, problem := range rules.Problems() {
-		s.InvalidDocuments = append(s.InvalidDocuments, problem.Err.Error())
+		s.InvalidDocuments = append(s.InvalidDocuments, problem.Err)
 	}
 	shown := slices.DeleteFunc(slices.Clone(rules.Channels()), func(ch *sdk.Channel) bool { return !ch.IsActive() && !p.isSubjectRequested(SubjectChannel+ch.Name) })
 	reports := sync.OnceValues(func() ([]sdk.Report, error) {
@@ -64,7 +65,7 @@ func (p *Poller) readChannel(ctx context.Context, doc *sdk.Channel, isShown bool
 		delete(p.watchers, doc.Name)
 		rec, err := release.NewRunner(p.store).Get(ctx, doc.Name)
 		if err != nil && !errors.Is(err, record.ErrNoRelease) {
-			c.Problem = err.Error()
+			c.Problem = message.OfError(err)
 		}
 		c.Release = rec
 		return c
@@ -77,7 +78,7 @@ func (p *Poller) readChannel(ctx context.Context, doc *sdk.Channel, isShown bool
 	all, unreadable := reporting.ScopeOf(doc).Select(reports())
 	board, err := w.LookWith(ctx, all, unreadable)
 	if err != nil {
-		c.Problem = err.Error()
+		c.Problem = message.OfError(err)
 		return c
 	}
 	c.Doc, c.Board, c.Release, c.Problem = board.Channel, board, board.Release, board.Unattended

@@ -167,6 +167,6 @@ func (p *Poller) RecentSnapshot(ctx context.Context, subjects []string, isEnough
 	defer cancel()
 	oldest := time.Now().Add(-3 * p.pollInterval)
 	return p.AwaitSnapshot(ctx, func(s *Snapshot) bool {
-		return s.StartedAt.After(oldest) && (s.Problem != "" || isEnough == nil || isEnough(s))
+		return s.StartedAt.After(oldest) && (s.Problem != nil || isEnough == nil || isEnough(s))
 	})
 }

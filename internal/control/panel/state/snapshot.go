@@ -11,6 +11,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/status/timeline"
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
 	"github.com/bluegreen-go/bluegreen/internal/control/verdict"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -18,9 +19,9 @@ import (
 type Snapshot struct {
 	EndedAt          time.Time
 	StartedAt        time.Time
-	Problem          string // why the round failed
+	Problem          error // why the round failed
 	Channels         []*Channel
-	InvalidDocuments []string // documents that cannot be read
+	InvalidDocuments []error // documents that cannot be read
 	Messages         Result[[]Subscription]
 	Jobs             Result[[]status.Job]
 	Traffic          Result[Traffic]
@@ -40,7 +41,7 @@ type Channel struct {
 	GateAnswers       map[string]verdict.Answer // by gate
 	// HasNoRunner is set while no process runs the release.
 	HasNoRunner bool
-	Problem     string // why the other fields could not be read
+	Problem     message.Message // why the other fields could not be read
 }
 
 // Timeline returns the account of the channel's release, or nil. Without a board, only a release in progress has one.

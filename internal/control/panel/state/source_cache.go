@@ -23,7 +23,7 @@ type Result[T any] struct {
 	HasData     bool // the function has returned
 	ReadAt      time.Time
 	Value       T
-	Problem     string
+	Problem     error
 }
 
 // IsReady reports whether the value is final: the function has returned, or there is none.
@@ -65,10 +65,7 @@ func (r *sourceCache[T]) refresh(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, pollTimeout)
 	defer cancel()
 	now := Result[T]{IsConnected: true, HasData: true, ReadAt: time.Now()}
-	var err error
-	if now.Value, err = r.read(ctx); err != nil {
-		now.Problem = err.Error()
-	}
+	now.Value, now.Problem = r.read(ctx)
 	r.mu.Lock()
 	isFirst := !r.lastResult.HasData
 	r.isReading, r.lastResult, r.nextRead = false, now, now.ReadAt.Add(max(minSourceInterval, (pollPauseFactor+1)*time.Since(now.ReadAt)))

@@ -5,6 +5,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/response"
 	"github.com/bluegreen-go/bluegreen/internal/control/status/timeline"
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -41,7 +42,7 @@ func (f *Forecast) addSteps(p *plan.Plan, ch *sdk.Channel, docs []Document) {
 		s := &f.Steps[part.Number-1]
 		s.AtLeast += part.AtLeast
 		if part.Progress == timeline.Skipped {
-			*s = Foreseen{Step: s.Step, WaitsFor: "skipped: too few requests for a step of its own"}
+			*s = Foreseen{Step: s.Step, WaitsFor: message.Text("skipped: too few requests for a step of its own")}
 		}
 		if s.Kind == plan.DeployTo {
 			f.Deployment = part.Likely

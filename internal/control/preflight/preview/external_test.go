@@ -29,7 +29,7 @@ func TestPreviewNamesExternalInstancesWithoutVersion(t *testing.T) {
 			Sections: map[string][]json.RawMessage{"guard": {json.RawMessage(`{"i":[{"a":"10.0.0.1:80","v":"` + c.version + `"}]}`)}},
 		}
 		risks := findRisks(p, Estate{Channel: newIdleChannel(p, []string{"order", "stock"}), Reports: []sdk.Report{report}})
-		if got := slices.ContainsFunc(risks, func(r Risk) bool { return strings.Contains(r.Text, "stock have no version") }); got != c.wantRisk {
+		if got := slices.ContainsFunc(risks, func(r Risk) bool { return strings.Contains(r.Text.String(), "stock have no version") }); got != c.wantRisk {
 			t.Errorf("%s: got %v, want a risk about the version: %t", name, risks, c.wantRisk)
 		}
 	}

@@ -100,7 +100,7 @@ func TestForecastEstimatesDurationsAndWaits(t *testing.T) {
 	if f.FirstOut != 34*time.Second || f.People != 1 || f.Documents != 17 {
 		t.Errorf("got %s, %d people, %d documents", f.FirstOut, f.People, f.Documents)
 	}
-	if got := f.Steps[2].WaitsFor; got != "all processes have applied the rules; nothing is in flight for 4s; no request starts for 10s, if some callers do not report" {
+	if got := f.Steps[2].WaitsFor; got.String() != "all processes have applied the rules; nothing is in flight for 4s; no request starts for 10s, if some callers do not report" {
 		t.Errorf("%s waits for %q", f.Steps[2].Step, got)
 	}
 	accepts := func(p *plan.Plan) string {
@@ -110,7 +110,7 @@ func TestForecastEstimatesDurationsAndWaits(t *testing.T) {
 			t.Fatal(err)
 		}
 		i := slices.IndexFunc(f.Steps, func(s Foreseen) bool { return s.Kind == plan.Person })
-		return f.Steps[i].WaitsFor
+		return f.Steps[i].WaitsFor.String()
 	}
 	if got := accepts(mustParsePlan(t, shopPlan)); got != "an operator accepts blue" {
 		t.Errorf("a manual acceptance waits for %q", got)

@@ -74,13 +74,13 @@ func TestForecastTellsUnknownTrafficFromNone(t *testing.T) {
 			e := newShop(tt.rates)
 			tt.change(&e)
 			got, want := mustLook(t, tutorialPlan, e), mustLook(t, tutorialPlan, newShop([4]float64{tt.like, tt.like, tt.like, tt.like}))
-			if got.Likely != want.Likely || !strings.Contains(got.Assumes, tt.assumes) || (got.Assumes == "") != (tt.assumes == "") {
+			if got.Likely != want.Likely || !strings.Contains(got.Assumes.String(), tt.assumes) || (got.Assumes.IsZero()) != (tt.assumes == "") {
 				t.Errorf("got %s and %q, want %s and %q", got.Likely, got.Assumes, want.Likely, tt.assumes)
 			}
 			if risks := formatRisks(got.Risks); strings.Contains(risks, "too low") != (tt.like == 0) {
 				t.Errorf("got the risks %q, want one about low traffic only without requests", risks)
 			}
-			if (got.Detects == "") != (tt.rates[0] == 0) {
+			if (got.Detects.IsZero()) != (tt.rates[0] == 0) {
 				t.Errorf("got %q, want a statement only about measured traffic", got.Detects)
 			}
 		})
@@ -150,7 +150,7 @@ func TestForecastSpeaksOnlyOfChangedServices(t *testing.T) {
 		e.HasGroups, e.Reports[0].Messages.Consumers = true, make([]sdk.Consumer, 1)
 		f := mustLook(t, fmt.Sprintf(head, deploy), e)
 		risks := slices.DeleteFunc(f.Risks, func(r Risk) bool { return r.Field != "ramp" })
-		if !strings.Contains(f.Detects, "in payment") || strings.Contains(f.Detects, "order") || len(risks) > 0 {
+		if !strings.Contains(f.Detects.String(), "in payment") || strings.Contains(f.Detects.String(), "order") || len(risks) > 0 {
 			t.Errorf("%s: got %q and the risks %q, want only what the ramp detects in payment", deploy, f.Detects, risks)
 		}
 	}

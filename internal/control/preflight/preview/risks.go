@@ -34,7 +34,7 @@ func (r Risk) String() string {
 	if r.Field != "" {
 		text = r.Field + ": " + text
 	}
-	if r.Mend != "" {
+	if !r.Mend.IsZero() {
 		text += " (" + r.Mend.String() + ")"
 	}
 	if r.Code != "" {

@@ -31,7 +31,7 @@ func TestForecastNamesSkippedSteps(t *testing.T) {
 		"low traffic":        {ramp, newShop([4]float64{0.1, 0.1, 0.1, 0.1}), `load test .* one request a second$`},
 		"a colour is down":   {ramp, halfDown, `a colour of ` + busy.Channel.Services[0] + `\); if both colours are down, these healthy services skip the ramp together with the fix: ` + busy.Channel.Services[1] + `; `},
 	} {
-		if got := mustLook(t, head+tt.lines, tt.estate).Skips; !regexp.MustCompile(tt.want).MatchString(got) {
+		if got := mustLook(t, head+tt.lines, tt.estate).Skips; !regexp.MustCompile(tt.want).MatchString(got.String()) {
 			t.Errorf("%s: got %q, want %s", name, got, tt.want)
 		}
 	}
@@ -43,7 +43,7 @@ func TestFixAloneNamesNoHealthyService(t *testing.T) {
 	e.Processes = map[string]sdk.PerColor[int]{healthy: sdk.Both(1)}
 	for _, service := range []string{down, healthy} {
 		text := "apiVersion: bluegreen/v1\nchannel: checkout\nrelease: r\ndeploy: {command: x, versions: {" + service + ": v2}}\n"
-		if got := mustLook(t, text, e).Skips; !strings.HasSuffix(got, "a colour of "+down+")") {
+		if got := mustLook(t, text, e).Skips; !strings.HasSuffix(got.String(), "a colour of "+down+")") {
 			t.Errorf("a release of %s: got %q, want no healthy service in it", service, got)
 		}
 	}

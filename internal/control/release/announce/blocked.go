@@ -21,7 +21,7 @@ const (
 // describes the services that have started with another version than the wanted one; they are told at once.
 func (n *Notifier) Blocked(rec *record.Record, b timeline.Blocked, wrongVersions string) {
 	limit := longWait
-	if rec.Step().Kind == plan.DeployTo || b.Platform != "" {
+	if rec.Step().Kind == plan.DeployTo || !b.Platform.IsZero() {
 		limit = max(longStart, 2*rec.DeploymentTime())
 	}
 	isWorking := rec.State.Status == record.Running || rec.State.Status == record.Holding

@@ -32,7 +32,7 @@ type waits struct {
 	// restarts has why the checks of a drain have begun again. Each of its waits may pass meanwhile.
 	restarts       []fleet.Blocker
 	restartedSince time.Time
-	platform       string
+	platform       message.Message
 	platformSince  time.Time
 	lacksCommand   bool
 	gates          []timeline.PendingGate
@@ -50,8 +50,8 @@ func (w *waits) blocked(now time.Time) (b timeline.Blocked) {
 		b.Gates = slices.Clone(w.gates)
 		include(w.gatesSince)
 	}
-	if w.platform != "" && now.Sub(w.platformSince) >= minStoredWait {
-		b.Platform, b.LacksCommand = record.TruncateReason(w.platform), w.lacksCommand
+	if !w.platform.IsZero() && now.Sub(w.platformSince) >= minStoredWait {
+		b.Platform, b.LacksCommand = w.platform.Redact(record.TruncateReason), w.lacksCommand
 		include(w.platformSince)
 	}
 	blockers, since := w.blockers, w.blockedSince
@@ -75,7 +75,7 @@ func (w *waits) blocked(now time.Time) (b timeline.Blocked) {
 
 // cleaned returns a text without secrets, in the size of a stored reason.
 func cleaned(m message.Message) message.Message {
-	return m.OrText(record.TruncateReason(outbound.RedactURLs(m.String())))
+	return m.Redact(outbound.RedactURLs).Redact(record.TruncateReason)
 }
 
 // hasSameReasons reports whether two lists differ at most in their figures and texts.
@@ -128,15 +128,15 @@ func (l *Lease) setBlockers(blockers []fleet.Blocker) {
 	})
 }
 
-// RecordPlatformWait sets what a controller or a deployer waits for; "" ends the wait.
-func (l *Lease) RecordPlatformWait(reason string) { l.setPlatformWait(reason, false) }
+// RecordPlatformWait sets what a controller or a deployer waits for; zero ends the wait.
+func (l *Lease) RecordPlatformWait(reason message.Message) { l.setPlatformWait(reason, false) }
 
-// RecordMissingCommand sets the description of a deployment that the runner was not given; "" ends the wait.
-func (l *Lease) RecordMissingCommand(reason string) { l.setPlatformWait(reason, true) }
+// RecordMissingCommand sets the description of a deployment that the runner was not given; zero ends the wait.
+func (l *Lease) RecordMissingCommand(reason message.Message) { l.setPlatformWait(reason, true) }
 
-func (l *Lease) setPlatformWait(reason string, lacksCommand bool) {
+func (l *Lease) setPlatformWait(reason message.Message, lacksCommand bool) {
 	l.changeWaits(func(w *waits, now time.Time) {
-		if w.platform == "" {
+		if w.platform.IsZero() {
 			w.platformSince = now
 		}
 		w.platform, w.lacksCommand = reason, lacksCommand
@@ -175,7 +175,8 @@ type storedBlocked struct {
 	Processes    []storedBlocker        `json:"processes,omitempty"`
 	Omitted      int                    `json:"omitted,omitempty"`
 	Gates        []timeline.PendingGate `json:"gates,omitempty"`
-	Platform     string                 `json:"platform,omitempty"`
+	Platform     message.Message        `json:"platform,omitzero"`
+	PlatformText message.Coded          `json:"platformText,omitzero"`
 	LacksCommand bool                   `json:"lacksCommand,omitempty"`
 }
 
@@ -199,7 +200,7 @@ func (d *List) setBlocked(h Heartbeat, b timeline.Blocked) {
 		}
 		return
 	}
-	s := storedBlocked{Runner: h.ID, Revision: h.Revision, Since: b.Since, Omitted: b.Omitted, Gates: b.Gates, Platform: b.Platform, LacksCommand: b.LacksCommand}
+	s := storedBlocked{Runner: h.ID, Revision: h.Revision, Since: b.Since, Omitted: b.Omitted, Gates: b.Gates, Platform: b.Platform, PlatformText: b.Platform.CodesOnly(), LacksCommand: b.LacksCommand}
 	for _, p := range b.Processes {
 		text := p.Detail.Coded()
 		p.Detail = message.Message{}
@@ -215,7 +216,7 @@ func (d *List) BlockedAt(revision int64, now time.Time) timeline.Blocked {
 	if h := d.FindHeartbeat(s.Runner); h == nil || now.Sub(h.At) > HeartbeatTimeout || s.Revision != revision {
 		return timeline.Blocked{}
 	}
-	b := timeline.Blocked{Since: s.Since, Omitted: s.Omitted, Gates: s.Gates, Platform: s.Platform, LacksCommand: s.LacksCommand}
+	b := timeline.Blocked{Since: s.Since, Omitted: s.Omitted, Gates: s.Gates, Platform: cmp.Or(s.PlatformText.Message, s.Platform), LacksCommand: s.LacksCommand}
 	for _, p := range s.Processes {
 		p.Detail = p.Text.Message
 		b.Processes = append(b.Processes, p.Blocker)

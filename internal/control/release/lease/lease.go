@@ -5,7 +5,6 @@ package lease
 import (
 	"context"
 	"crypto/rand"
-	"encoding/json"
 	"fmt"
 	"log/slog"
 	"slices"
@@ -41,8 +40,8 @@ type Heartbeat struct {
 	// Revision is the revision of the release that the process has read last.
 	Revision int64 `yaml:"revision" json:"revision"`
 	// Wait describes a wait of known length, which ends at Until. It is empty if there is none.
-	Wait  string    `yaml:"wait,omitempty" json:"wait,omitempty"`
-	Until time.Time `yaml:"until,omitempty" json:"until,omitzero"`
+	Wait  message.Message `yaml:"wait,omitempty" json:"wait,omitzero"`
+	Until time.Time       `yaml:"until,omitempty" json:"until,omitzero"`
 }
 
 // List is the content of the document at [catalog.Runners].
@@ -57,9 +56,18 @@ type List struct {
 	Begun int64 `yaml:"begun,omitempty"`
 	// WaitMessage is the newest [Heartbeat.Wait] as a message with its code, in JSON. Runners of
 	// earlier versions drop it.
-	WaitMessage string `yaml:"waitMessage,omitempty"`
+	WaitMessage message.Coded `yaml:"waitMessage,omitempty"`
 	// Blocked has the blockers of the present step in JSON; see [List.BlockedAt]. Runners of earlier versions drop it.
 	Blocked string `yaml:"blocked,omitempty"`
+}
+
+// restoreWaitCode gives the newest wait its code. The document has one code for all heartbeats.
+func (d *List) restoreWaitCode() {
+	for i := range d.Runners {
+		if h := &d.Runners[i]; h.Wait.String() == d.WaitMessage.String() {
+			h.Wait = d.WaitMessage.Message
+		}
+	}
 }
 
 // FindHeartbeat returns the heartbeat of the process with the ID; nil if it has none.
@@ -126,6 +134,7 @@ func (l *Lease) parse(text string) (*List, error) {
 	if d.APIVersion == "" {
 		return nil, ErrLost
 	}
+	d.restoreWaitCode()
 	l.hasSeenList.Store(true)
 	return d, nil
 }
@@ -195,10 +204,9 @@ func (l *Lease) renewHeartbeat(d *List) {
 	d.Release = l.release
 	h := Heartbeat{ID: l.id, By: l.author, At: now, Revision: l.revision}
 	if l.waitEndTime.After(now) {
-		h.Wait = l.waitReason.String()
+		h.Wait = l.waitReason
 		h.Until = l.waitEndTime
-		encoded, _ := json.Marshal(l.waitReason.Coded()) // a message always encodes
-		d.WaitMessage = string(encoded)
+		d.WaitMessage = l.waitReason.Coded()
 	}
 	l.storedWaits, l.renewedAt = l.waits.blocked(now), now
 	d.setBlocked(h, l.storedWaits)

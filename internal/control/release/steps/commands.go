@@ -52,10 +52,10 @@ func (e *Executor) awaitDeployCommand(ctx context.Context, rec *record.Record, i
 	for began := time.Now(); ; {
 		missing := e.missingDeployment(rec)
 		if len(missing) == 0 || isNeedless() {
-			e.Lease.RecordMissingCommand("")
+			e.Lease.RecordMissingCommand(message.Message{})
 			return nil
 		}
-		e.Lease.RecordMissingCommand(e.announceMissing(ctx, rec, missing[0], time.Since(began)))
+		e.Lease.RecordMissingCommand(message.Text(e.announceMissing(ctx, rec, missing[0], time.Since(began))))
 		if err := clock.Sleep(ctx, commandPollInterval); err != nil {
 			return err
 		}

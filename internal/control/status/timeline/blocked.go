@@ -19,8 +19,8 @@ type Blocked struct {
 	Omitted   int
 	// Gates has the gates whose last answer has not passed.
 	Gates []PendingGate
-	// Platform says what a controller or a deployer waits for, such as pods; "" if there is nothing.
-	Platform string
+	// Platform says what a controller or a deployer waits for, such as pods; zero if there is nothing.
+	Platform message.Message
 	// LacksCommand means that Platform instead describes a deployment that the runner was not given.
 	LacksCommand bool
 }
@@ -39,8 +39,8 @@ func (g PendingGate) String() string {
 
 // Lines returns one line of text for each reason.
 func (b Blocked) Lines() (lines []string) {
-	if b.Platform != "" {
-		lines = append(lines, b.Platform)
+	if !b.Platform.IsZero() {
+		lines = append(lines, b.Platform.String())
 	}
 	for _, g := range b.Gates {
 		lines = append(lines, g.String())

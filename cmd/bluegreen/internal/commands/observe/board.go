@@ -56,11 +56,11 @@ func summarizeRelease(b *status.Board) []string {
 		}
 	}
 	add("because", t.Reason)
-	add("waiting:", b.WaitsFor)
+	add("waiting:", b.WaitsFor.String())
 	add("users:", strings.ReplaceAll(string(t.Users.State), "-", " "))
 	add("next:", t.Next.Text(b.Channel.Name))
 	if t.Next.Command == "" {
-		add("problem:", b.Unattended)
+		add("problem:", b.Unattended.String())
 	}
 	return parts
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/preflight/preview"
 	"github.com/bluegreen-go/bluegreen/internal/control/status"
 	"github.com/bluegreen-go/bluegreen/internal/control/status/timeline"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 )
 
 // printDetails prints each step, and the work that the release controls.
@@ -25,7 +26,10 @@ func printDetails(out *printer.Printer, p *plan.Plan, f *preview.Forecast) {
 		}
 	}
 	if len(f.Work) > 0 {
-		out.Printf("\nthe new code gets\n  %s\n", strings.Join(f.Work, "\n  "))
+		out.Printf("\nthe new code gets\n")
+	}
+	for _, work := range f.Work {
+		out.Printf("  %s\n", work)
 	}
 }
 
@@ -50,17 +54,17 @@ func printSteps(out *printer.Printer, p *plan.Plan, f *preview.Forecast) {
 
 // printStepConditions prints each condition for the end of a step once, with the numbers of its steps.
 func printStepConditions(out *printer.Printer, f *preview.Forecast) {
-	var conditions []string
-	numbers := map[string][]string{}
+	var conditions []message.Message
+	numbers := map[message.Message][]string{}
 	for i, s := range f.Steps {
-		if s.WaitsFor != "" && numbers[s.WaitsFor] == nil {
+		if !s.WaitsFor.IsZero() && numbers[s.WaitsFor] == nil {
 			conditions = append(conditions, s.WaitsFor)
 		}
 		numbers[s.WaitsFor] = append(numbers[s.WaitsFor], fmt.Sprint(i+1))
 	}
 	out.Printf("\nthe steps wait until\n")
 	for _, text := range conditions {
-		printer.WriteIndented(out.Stdout, strings.Join(numbers[text], ", ")+": "+text)
+		printer.WriteIndented(out.Stdout, strings.Join(numbers[text], ", ")+": "+text.String())
 	}
 }
 

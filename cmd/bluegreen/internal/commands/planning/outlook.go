@@ -7,6 +7,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/preflight/preview"
 	"github.com/bluegreen-go/bluegreen/internal/control/release"
 	"github.com/bluegreen-go/bluegreen/internal/control/status"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 )
 
 // printOutlook says whether apply would begin, and what keeps it from that.
@@ -52,7 +53,7 @@ func printObstacles(out *printer.Printer, heading string, all []release.Obstacle
 func risksOfRefusals(apply *release.BeginPreview) (risks []preview.Risk) {
 	for _, o := range apply.Refusals {
 		if o.Code == "" {
-			risks = append(risks, preview.Risk{Field: "release", Text: refusalPrefix + o.Text, Code: refusalCode})
+			risks = append(risks, preview.Risk{Field: "release", Text: message.Text(refusalPrefix + o.Text), Code: refusalCode})
 		}
 	}
 	return risks
@@ -69,6 +70,6 @@ func isInOutlook(apply *release.BeginPreview, risk preview.Risk) bool {
 		return true
 	}
 	return apply != nil && slices.ContainsFunc(slices.Concat(apply.Refusals, apply.Waits), func(o release.Obstacle) bool {
-		return o.Code != "" && o.Code == risk.Code || risk.Text == refusalPrefix+o.Text
+		return o.Code != "" && o.Code == risk.Code || risk.Text.String() == refusalPrefix+o.Text
 	})
 }

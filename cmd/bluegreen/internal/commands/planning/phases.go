@@ -28,7 +28,7 @@ func printDuration(out *printer.Printer, f *preview.Forecast) {
 	if !f.Timeline.Assumes.IsZero() {
 		out.Printf("  the forecast assumes that %s\n", f.Timeline.Assumes)
 	}
-	if f.Assumes != "" {
+	if !f.Assumes.IsZero() {
 		out.Printf("  %s\n", f.Assumes)
 	}
 	if !f.Begins.IsZero() {

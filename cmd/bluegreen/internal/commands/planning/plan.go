@@ -21,6 +21,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/status"
 	"github.com/bluegreen-go/bluegreen/internal/control/status/timeline"
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 )
 
 // previewTimeout is the timeout for reading from Nacos in commands that also work without it.
@@ -160,7 +161,7 @@ func readPreviewData(ctx context.Context, client *session.Client, p *plan.Plan, 
 		*e, *risks = data, sources.SubscriptionRisks(reports, data.Channel.Services)
 		warning, err := release.NewRunner(s).OlderPlanWarning(ctx, p)
 		if warning != "" {
-			*risks = append(*risks, preview.Risk{Field: "release", Text: "warning: " + warning, Mend: "apply it only if you want to go back", Code: "older-plan"})
+			*risks = append(*risks, preview.Risk{Field: "release", Text: message.Text("warning: " + warning), Mend: message.Text("apply it only if you want to go back"), Code: "older-plan"})
 		}
 		return err
 	})
@@ -208,12 +209,12 @@ func printRisks(out *printer.Printer, result previewResult) {
 	for _, r := range risks {
 		out.Printf("  ! %s\n", r)
 	}
-	if f.Skips != "" {
-		out.Printf("%s\n", status.OneLine(f.Skips))
+	if !f.Skips.IsZero() {
+		out.Printf("%s\n", status.OneLine(f.Skips.String()))
 	}
-	if f.Detects != "" {
+	if !f.Detects.IsZero() {
 		out.Printf("%s\n", f.Detects)
-	} else if f.Assumes != "" && result.Plan.Health() != nil {
+	} else if !f.Assumes.IsZero() && result.Plan.Health() != nil {
 		out.Printf("without measured traffic, it is unknown which faults the ramp can detect\n")
 	}
 	printOwnMoves(out, result.Plan)

@@ -19,6 +19,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/status/timeline"
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
 	"github.com/bluegreen-go/bluegreen/internal/control/verdict"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 )
 
 func newStatusCommand(g *session.Globals) *cobra.Command {
@@ -51,7 +52,7 @@ given up or rolled back.`,
 				}
 				release.NewRunner(s).ReadDeadLetters(cmd.Context(), b.Release)
 				if writeErr != nil && !b.Release.State.Over() { // a living runner cannot write its heartbeat either
-					b.Unattended = status.Line(writeErr) + "; no traffic can shift, and a runner may have decided more than this shows"
+					b.Unattended = message.Text(status.Line(writeErr) + "; no traffic can shift, and a runner may have decided more than this shows")
 					b.Timeline.Next = timeline.Action{}
 					b.Timeline.Others = nil
 				}
@@ -89,14 +90,14 @@ func printRelease(out *printer.Printer, b *status.Board, isVerbose bool) error {
 		faults = b.Faults
 	}
 	var problem error
-	if len(faults) > 0 || b.Unattended != "" {
+	if len(faults) > 0 || !b.Unattended.IsZero() {
 		problem = exit.ErrNeedsOperator
 	}
 	result := exit.ErrorForRelease(b.Release, problem)
 	if out.IsStructured() {
 		return cmp.Or(out.Encode(struct {
 			*record.Record
-			Unattended string            `json:"unattended,omitempty"`
+			Unattended message.Message   `json:"unattended,omitzero"`
 			Health     *verdict.Health   `json:"health,omitempty"`
 			Harm       string            `json:"harm,omitempty"`
 			Faults     []fleet.Blocker   `json:"faults,omitempty"`
