@@ -1,10 +1,10 @@
 package release
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"slices"
 
 	"github.com/bluegreen-go/bluegreen/internal/control/plan"
@@ -27,19 +27,19 @@ func (r *Runner) Begin(ctx context.Context, text string) (*record.Record, error)
 // BeginStage is like [Runner.Begin], for one stage of a plan. It does not check the previous stage,
 // which is in another store: see [record.Record.Passed].
 func (r *Runner) BeginStage(ctx context.Context, text, stage string) (*record.Record, error) {
-	b, err := r.prepareRelease(ctx, text, stage)
+	b, err := r.readPendingRelease(ctx, text, stage)
 	if err == nil {
-		err = checkNoOtherRelease(b)
+		err = r.prepareOrRefuse(ctx, &b)
 	}
 	if err != nil {
 		return nil, err
 	}
-	return r.storeNewRelease(ctx, b)
+	return r.storeNewRelease(ctx, &b)
 }
 
-func checkNoOtherRelease(b pendingRelease) error {
+func checkNoOtherRelease(b *pendingRelease) error {
 	switch {
-	case b.previousRelease != nil && !b.previousRelease.State.Over():
+	case b.hasUnfinishedRelease():
 		return fmt.Errorf("channel %s: %w: %s", b.channelDoc.Name, record.ErrRuns, b.previousRelease.Release())
 	case b.channelDoc.IsActive():
 		return textFinishManualRelease.NewError(b.channelDoc.Name, record.ErrRuns)
@@ -52,17 +52,42 @@ type pendingRelease struct {
 	record          *record.Record
 	channelDoc      store.Doc
 	previousRelease *record.Record // nil: the channel has had no release
+	// isReplacement means that the release takes the place of previousRelease, which is not over.
+	isReplacement bool
+	changedConfig []ConfigPreview
 }
 
-// prepareRelease reads the plan, its channel and the last release, and checks that they fit together.
-func (r *Runner) prepareRelease(ctx context.Context, text, stage string) (pendingRelease, error) {
-	b, err := r.readPendingRelease(ctx, text, stage)
-	if err != nil {
-		return b, err
+// hasUnfinishedRelease reports whether the last release of the channel is not over.
+func (b *pendingRelease) hasUnfinishedRelease() bool {
+	return b.previousRelease != nil && !b.previousRelease.State.Over()
+}
+
+// needsAbort reports whether the replaced release must be aborted before this one is stored.
+func (b *pendingRelease) needsAbort() bool {
+	return b.isReplacement && b.previousRelease.State.Status != record.Aborted && !b.previousRelease.HasPassedVerification()
+}
+
+// inheritsConfig reports whether the release continues from one that has changed documents.
+func (b *pendingRelease) inheritsConfig() bool {
+	return b.record.Replaces != nil && b.previousRelease.HasConfig()
+}
+
+// takeOver lets a replacement continue in an active channel. It returns the rules with which the release begins. If it
+// needs an abort, these are the rules after that abort.
+func (b *pendingRelease) takeOver() *sdk.Channel {
+	ch := b.channelDoc.Channel
+	if !b.isReplacement || !ch.IsActive() {
+		return ch
 	}
-	return b, cmp.Or(checkServices(b.record.ParsedPlan(), b.channelDoc.Channel), r.checkNameAndRunner(b))
+	if b.needsAbort() {
+		ch = ch.Clone()
+		ch.Stage = sdk.Both(sdk.Full).With(b.previousRelease.First(), sdk.Out)
+	}
+	b.record.TakeOver(b.previousRelease, ch)
+	return ch
 }
 
+// readPendingRelease reads the plan, its channel and the last release.
 func (r *Runner) readPendingRelease(ctx context.Context, text, stage string) (b pendingRelease, err error) {
 	p, err := plan.ParseStage(text, stage)
 	if err != nil {
@@ -79,59 +104,84 @@ func (r *Runner) readPendingRelease(ctx context.Context, text, stage string) (b 
 	return b, nil
 }
 
-// checkNameAndRunner returns an error if the name of the release is used, or if this runner must not execute it.
-func (r *Runner) checkNameAndRunner(b pendingRelease) error {
-	if last := b.previousRelease; last != nil && last.Release() == b.record.Release() && last.State.Status == record.Completed {
-		return textNameTaken.NewError(last.Channel, last.Release(), phrase.Status(string(last.State.Status)))
-	}
-	return r.checkMayExecute(b.record)
-}
-
-// recordFacts adds the services that are down, the old versions, and the services that join the channel to a new release.
-func (r *Runner) recordFacts(ctx context.Context, b pendingRelease) error {
-	if err := r.reader().RecordDownServices(ctx, b.record, b.previousRelease, b.channelDoc.Channel); err != nil {
+// prepareOrRefuse is [Runner.prepareRelease] with the checks of the set-up that refuse a beginning.
+func (r *Runner) prepareOrRefuse(ctx context.Context, b *pendingRelease) error {
+	if err := checkServices(b.record.ParsedPlan(), b.channelDoc.Channel); err != nil {
 		return err
 	}
-	if err := r.reader().RecordVersions(ctx, b.record, b.previousRelease, b.channelDoc.Channel); err != nil {
+	if err := r.prepareRelease(ctx, b); err != nil { // a plan that changes nothing needs no set-up
 		return err
 	}
-	b.record.Facts.IsRevert = r.beginsRevert || b.record.Reverts(b.previousRelease, b.channelDoc.Channel)
-	return nil
+	return r.refuseFaultySetup(ctx, b.record, b.channelDoc.Channel)
 }
 
-// storeNewRelease writes the record of a new release, after it has archived the last one.
-func (r *Runner) storeNewRelease(ctx context.Context, b pendingRelease) (*record.Record, error) {
-	rec := b.record
-	now := clock.Now()
-	rec.Revision = b.channelDoc.Release.Fence + 1
-	rec.Base = b.channelDoc.Revision
+// prepareRelease completes the record of a new release. It returns the first reason against the release, apart from the
+// findings of package preflight. It writes nothing, so a preview and the real beginning both call it.
+func (r *Runner) prepareRelease(ctx context.Context, b *pendingRelease) (err error) {
+	if err := r.checkMayBegin(ctx, b); err != nil {
+		return err
+	}
+	rec, last, ch, now := b.record, b.previousRelease, b.takeOver(), clock.Now()
+	rec.Revision = ch.Release.Fence + 1
+	rec.Base = ch.Revision
 	rec.Began = now
 	rec.Since = now
-	if b.previousRelease != nil {
-		rec.Revision = max(rec.Revision, b.previousRelease.Revision+1)
-		rec.SetStoredText(b.previousRelease.StoredText())
+	if last != nil {
+		rec.Revision = max(rec.Revision, last.Revision+1)
+		rec.SetStoredText(last.StoredText())
 	}
-	warning, err := r.OlderPlanWarning(ctx, rec.ParsedPlan())
-	if err != nil {
-		return nil, err
+	if rec.Facts.Warning, err = r.OlderPlanWarning(ctx, rec.ParsedPlan()); err != nil {
+		return err
 	}
-	rec.Facts.Warning = warning
-	rec.InheritDeploymentTime(b.previousRelease)
+	rec.InheritDeploymentTime(last)
 	rec.Log = []record.Change{{Revision: rec.Revision, At: now, By: r.author, Input: record.Begin, Why: rec.Note(), Step: rec.Step().String(), Event: record.StepEvent(rec.Step()), Status: rec.State.Status}}
-	if err := r.recordFacts(ctx, b); err != nil {
-		return nil, err
+	if !b.needsAbort() { // the wait for missing processes must not delay an abort
+		if err := r.reader().RecordDownServices(ctx, rec, last, ch); err != nil {
+			return err
+		}
 	}
+	if err := r.reader().RecordVersions(ctx, rec, last, ch); err != nil {
+		return err
+	}
+	rec.Facts.IsRevert = r.beginsRevert || rec.Reverts(last, ch)
 	if err := r.refuseCredentials(rec); err != nil {
-		return nil, err
+		return err
 	}
-	rec.Approve(b.channelDoc.Channel, r.approvedServices)
+	rec.Approve(ch, r.approvedServices)
+	if err := r.prepareConfig(ctx, b); err != nil {
+		return err
+	}
+	if len(b.changedConfig) == 0 && !b.needsAbort() { // also a plan that changes nothing ends the release that it replaces
+		if err := checkChangesCode(rec); err != nil {
+			return err
+		}
+	}
+	return rec.CheckSize()
+}
+
+// checkMayBegin returns an error if the name of the release is used, if this runner must not execute it, or if another
+// release is in its way.
+func (r *Runner) checkMayBegin(ctx context.Context, b *pendingRelease) error {
+	last := b.previousRelease
+	if last != nil && last.Release() == b.record.Release() && last.State.Status == record.Completed {
+		return textNameTaken.NewError(last.Channel, last.Release(), phrase.Status(string(last.State.Status)))
+	}
+	if err := r.checkMayExecute(b.record); err != nil {
+		return err
+	}
+	if !b.isReplacement {
+		return checkNoOtherRelease(b)
+	}
+	if err := r.checkStopped(ctx, last); err != nil && !last.IsAmendedBy(b.record.ParsedPlan()) {
+		return err
+	}
+	return checkReplacement(b)
+}
+
+// storeNewRelease has all writes of a beginning. It stores the record last.
+func (r *Runner) storeNewRelease(ctx context.Context, b *pendingRelease) (*record.Record, error) {
+	rec := b.record
 	if err := r.storeConfig(ctx, b); err != nil {
-		return nil, err
-	}
-	if err := r.refuseFaultySetup(ctx, rec, b.channelDoc.Channel); err != nil { // a plan that changes nothing needs no set-up
-		return nil, err
-	}
-	if err := rec.CheckSize(); err != nil {
 		return nil, err
 	}
 	if b.previousRelease != nil {
@@ -139,7 +189,7 @@ func (r *Runner) storeNewRelease(ctx context.Context, b pendingRelease) (*record
 			return nil, err
 		}
 	}
-	if !b.channelDoc.IsActive() && rec.MayBegin(now) { // a release that waits for its window does not block other channels
+	if !b.channelDoc.IsActive() && rec.MayBegin(rec.Began) { // a release that waits for its window does not block other channels
 		if err := r.client().Fenced(rec).Reserve(ctx, rec.Channel); err != nil {
 			return nil, err
 		}
@@ -163,44 +213,36 @@ func (r *Runner) Revert(ctx context.Context, text, stage string) (*record.Record
 // first. The new release continues with the colour that is drained. A plan with the name of the unfinished release and
 // other deploy.versions also replaces it while it runs.
 func (r *Runner) Replace(ctx context.Context, text, stage string) (*record.Record, error) {
-	b, err := r.prepareRelease(ctx, text, stage)
+	b, err := r.readPendingRelease(ctx, text, stage)
 	if err != nil {
 		return nil, err
 	}
-	if b.previousRelease == nil || b.previousRelease.State.Over() {
-		return r.BeginStage(ctx, text, stage)
+	if b.isReplacement = b.hasUnfinishedRelease(); b.isReplacement {
+		r = r.asUrgent() // also if the abort ends the last release
 	}
-	r = r.asUrgent() // also if the abort ends the last release
-	isAmendment := b.previousRelease.IsAmendedBy(b.record.ParsedPlan())
-	if err := r.checkStopped(ctx, b.previousRelease); err != nil && !isAmendment {
-		return nil, err
-	}
-	if err := checkReplacement(b); err != nil {
-		return nil, err
-	}
-	preview, err := r.previewRecord(ctx, text, stage) // before anything is aborted
-	if err != nil {
-		return nil, err
-	}
-	if _, err := r.prepareConfig(ctx, preview); err != nil {
-		return nil, err
-	}
-	if err := r.refuseFaultySetup(ctx, preview, b.channelDoc.Channel); err != nil {
-		return nil, err
-	}
-	if b.previousRelease.State.Status != record.Aborted && !b.previousRelease.HasPassedVerification() {
-		now, err := r.Abort(ctx, b.record.Channel, "replaced by release "+b.record.Release())
-		hasMovedOn := now != nil && now.Revision != b.previousRelease.Revision // for example, its runner has ended the abort
-		isOutdated := hasMovedOn && errors.Is(err, record.ErrIllegal)
-		if err != nil && !isOutdated {
+	if !b.needsAbort() {
+		if err := r.prepareOrRefuse(ctx, &b); err != nil {
 			return nil, err
 		}
-		return r.Replace(ctx, text, stage)
+		return r.storeNewRelease(ctx, &b)
 	}
-	if b.channelDoc.IsActive() {
-		b.record.TakeOver(b.previousRelease, b.channelDoc.Channel)
+	if err := r.withoutLog().prepareOrRefuse(ctx, &b); err != nil { // before anything is aborted
+		return nil, err
 	}
-	return r.storeNewRelease(ctx, b)
+	now, err := r.Abort(ctx, b.record.Channel, "replaced by release "+b.record.Release())
+	hasMovedOn := now != nil && now.Revision != b.previousRelease.Revision // for example, its runner has ended the abort
+	isOutdated := hasMovedOn && errors.Is(err, record.ErrIllegal)
+	if err != nil && !isOutdated {
+		return nil, err
+	}
+	return r.Replace(ctx, text, stage)
+}
+
+// withoutLog returns a runner that prepares a release without its warnings, for a release that it does not store.
+func (r *Runner) withoutLog() *Runner {
+	quiet := *r
+	quiet.log = slog.New(slog.DiscardHandler)
+	return &quiet
 }
 
 // checkStopped returns an error if a release may still make progress. A controller comes back by itself.
@@ -216,7 +258,7 @@ func (r *Runner) checkStopped(ctx context.Context, rec *record.Record) error {
 }
 
 // checkReplacement returns an error if the last release cannot be replaced by the new one.
-func checkReplacement(b pendingRelease) error {
+func checkReplacement(b *pendingRelease) error {
 	last := b.previousRelease
 	p := b.record.ParsedPlan()
 	if p.Release == last.Release() && !last.IsAmendedBy(p) {

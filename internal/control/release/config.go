@@ -115,51 +115,55 @@ func insertSorted(list []string, item string) []string {
 	return list
 }
 
-// prepareConfig records the documents that a new release changes, and returns their previews. It writes nothing.
-func (r *Runner) prepareConfig(ctx context.Context, rec *record.Record) ([]ConfigPreview, error) {
+// prepareConfig records the documents that a new release changes. It writes nothing, and may be called again.
+func (r *Runner) prepareConfig(ctx context.Context, b *pendingRelease) error {
+	rec := b.record
 	all, err := r.previewConfig(ctx, rec)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	rec.Facts.Config = nil
-	var changed []ConfigPreview
+	rec.Facts.Config, b.changedConfig = nil, nil
 	for _, v := range all {
 		if v.Refusal != "" {
-			return nil, textDocumentRefused.NewError(v.Name, record.ErrIllegal, v.Refusal)
+			return textDocumentRefused.NewError(v.Name, record.ErrIllegal, v.Refusal)
 		}
 		if v.Before != v.After {
-			changed = append(changed, v)
+			b.changedConfig = append(b.changedConfig, v)
 			rec.Facts.Config = append(rec.Facts.Config, v.ConfigChange)
 		}
 	}
-	return changed, r.configs().CheckNoOtherConfigRelease(ctx, rec)
+	if err := r.configs().CheckNoOtherConfigRelease(ctx, rec); err != nil {
+		return err
+	}
+	if b.inheritsConfig() {
+		rec.InheritConfig(b.previousRelease)
+	}
+	return nil
 }
 
 // storeConfig stores the old and the new content of each document of a new release.
-func (r *Runner) storeConfig(ctx context.Context, b pendingRelease) error {
+func (r *Runner) storeConfig(ctx context.Context, b *pendingRelease) error {
 	rec := b.record
-	inherits := rec.Replaces != nil && b.previousRelease.HasConfig()
-	configs := r.client().Fenced(rec).Configs(rec.Channel)
-	if kept := rec.First().Other(); inherits {
+	if kept := rec.First().Other(); b.inheritsConfig() {
 		// The configuration of the serving colour is the old configuration of the new release.
 		if err := r.configs().PublishOriginals(ctx, b.previousRelease, b.previousRelease.Code.Of(kept).Wants, kept); err != nil {
 			return err
 		}
+		if err := r.prepareConfig(ctx, b); err != nil { // the old content may have changed
+			return err
+		}
+		if err := rec.CheckSize(); err != nil {
+			return err
+		}
 	}
-	changed, err := r.prepareConfig(ctx, rec)
-	if err != nil {
-		return err
+	if len(b.changedConfig) == 0 {
+		return nil
 	}
-	if inherits {
-		rec.InheritConfig(b.previousRelease)
-	}
-	if len(changed) == 0 {
-		return checkChangesCode(rec)
-	}
+	configs := r.client().Fenced(rec).Configs(rec.Channel)
 	if err := configs.ListCopies(ctx, rec.ConfigCopies()); err != nil {
 		return err
 	}
-	for _, v := range changed {
+	for _, v := range b.changedConfig {
 		for _, content := range []string{v.OldContent, v.NewContent} {
 			if _, err := configs.WriteCopy(ctx, v.Name, content); err != nil {
 				return err
@@ -190,7 +194,7 @@ func (r *Runner) prepareConfigRollback(ctx context.Context, rec *record.Record) 
 			return err
 		}
 		if record.IsConfigEdit(c, content) {
-			if !configs.IsForced() {
+			if !r.store.IsForced() {
 				return textDocumentEdited.NewError(record.Rollback, record.ErrIllegal, c.Name, rec.Release(), rec.Channel)
 			}
 			rec.Facts.Config[i].Reverts = appconfig.Hash(content)

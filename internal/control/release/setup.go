@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"slices"
 	"strings"
 
@@ -52,7 +51,7 @@ func (r *Runner) findSetupFaults(ctx context.Context, rec *record.Record, ch *sd
 func (r *Runner) refuseFaultySetup(ctx context.Context, rec *record.Record, ch *sdk.Channel) error {
 	found, err := r.findSetupFaults(ctx, rec, ch, preflight.Begin)
 	for _, f := range found {
-		if f.IsWaived && r.store.Configs(ch.Name).IsForced() { // a dry run is forced, and has no first step
+		if f.IsWaived && r.store.IsForced() { // a dry run is forced, and has no first step
 			r.log.Warn("release: a check has failed: "+f.String(), "channel", ch.Name)
 		}
 	}
@@ -103,32 +102,33 @@ type Obstacle struct {
 }
 
 // PreviewBegin says whether [Runner.BeginStage] would store the release, and whether its first step would wait. For a
-// hotfix, it previews [Runner.Replace]. It changes nothing. While a service has no process, it waits 10 s
-// for one to reconnect, as BeginStage does.
+// hotfix, it previews [Runner.Replace]. It prepares the release as they do, and stores nothing. So it also
+// waits 10 s for a service without a process to reconnect.
 func (r *Runner) PreviewBegin(ctx context.Context, text, stage string) (*BeginPreview, error) {
 	b, err := r.readPendingRelease(ctx, text, stage)
 	if err != nil {
 		return nil, err
 	}
 	preview := &BeginPreview{Unknown: r.describeUnknowns(b.record.ParsedPlan())}
-	if r.wouldReplace(ctx, b) {
-		preview.Replaces = b.previousRelease.Release()
-		if err := r.rehearseReplacement(ctx, &b); err != nil {
-			preview.Refusals = []Obstacle{{Text: err.Error()}}
-		}
-		preview.First = b.record.First()
-	} else if last := b.previousRelease; last != nil && last.Release() == b.record.Release() && last.Stage == stage && last.State.Status != record.GivenUp {
-		if _, err := r.CheckRepeat(ctx, last, text); err != nil {
-			preview.Refusals = []Obstacle{{Text: err.Error()}}
-		} else {
+	last := b.previousRelease
+	if b.isReplacement = r.wouldReplace(ctx, &b); b.isReplacement {
+		r = r.asUrgent()
+	}
+	var refusal error
+	if isStored := last != nil && last.Release() == b.record.Release() && last.Stage == stage && last.State.Status != record.GivenUp; isStored && !b.isReplacement {
+		if _, refusal = r.CheckRepeat(ctx, last, text); refusal == nil {
 			preview.Instead = fmt.Sprintf("release %s is stored, and is %s", last.Release(), last.State.StatusText())
 			return preview, nil
 		}
-	} else if err := r.rehearse(ctx, b); errors.Is(err, ErrUnchanged) {
-		preview.Instead, preview.IsUnchanged = err.Error(), true
+	} else if refusal = r.withoutLog().prepareRelease(ctx, &b); errors.Is(refusal, ErrUnchanged) {
+		preview.Instead, preview.IsUnchanged = refusal.Error(), true
 		return preview, nil
-	} else if err != nil {
-		preview.Refusals = []Obstacle{{Text: err.Error()}}
+	}
+	if b.isReplacement {
+		preview.Replaces, preview.First = last.Release(), b.record.First()
+	}
+	if refusal != nil {
+		preview.Refusals = []Obstacle{{Text: refusal.Error()}}
 	}
 	found, err := r.findSetupFaults(ctx, b.record, b.channelDoc.Channel, preflight.Plan)
 	preview.Refusals, preview.Waits = append(preview.Refusals, toObstacles(found.With(preflight.Refuse))...), toObstacles(found.With(preflight.Wait))
@@ -136,43 +136,12 @@ func (r *Runner) PreviewBegin(ctx context.Context, text, stage string) (*BeginPr
 }
 
 // wouldReplace reports whether the plan is a hotfix: [Runner.Replace] would begin it in place of an unfinished release.
-func (r *Runner) wouldReplace(ctx context.Context, b pendingRelease) bool {
-	last := b.previousRelease
-	if last == nil || last.State.Over() {
+func (r *Runner) wouldReplace(ctx context.Context, b *pendingRelease) bool {
+	if !b.hasUnfinishedRelease() {
 		return false
 	}
+	last := b.previousRelease
 	return last.IsAmendedBy(b.record.ParsedPlan()) || last.Release() != b.record.Release() && r.checkStopped(ctx, last) == nil
-}
-
-// rehearseReplacement is like [Runner.rehearse], for [Runner.Replace].
-func (r *Runner) rehearseReplacement(ctx context.Context, b *pendingRelease) error {
-	if err := cmp.Or(r.checkNameAndRunner(*b), checkReplacement(*b)); err != nil {
-		return err
-	}
-	rec, err := r.previewRecord(ctx, b.record.Plan, b.record.Stage)
-	if err != nil {
-		return err
-	}
-	b.record = rec
-	_, err = r.prepareConfig(ctx, rec)
-	return cmp.Or(err, rec.CheckSize())
-}
-
-// rehearse completes the record of a new release, and returns the error of [Runner.BeginStage] that no check has.
-func (r *Runner) rehearse(ctx context.Context, b pendingRelease) error {
-	quiet := *r
-	quiet.log = slog.New(slog.DiscardHandler)
-	if err := cmp.Or(r.checkNameAndRunner(b), checkNoOtherRelease(b)); err != nil {
-		return err
-	}
-	if err := quiet.recordFacts(ctx, b); err != nil {
-		return err
-	}
-	changed, err := r.prepareConfig(ctx, b.record)
-	if err == nil && len(changed) == 0 {
-		err = checkChangesCode(b.record)
-	}
-	return cmp.Or(err, r.refuseCredentials(b.record), b.record.CheckSize())
 }
 
 func toObstacles(found preflight.Findings) (all []Obstacle) {

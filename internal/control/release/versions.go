@@ -2,51 +2,28 @@ package release
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
-	"github.com/bluegreen-go/bluegreen/internal/control/plan"
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/control/status/timeline"
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
-	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 // PreviewServices returns what a plan would do to each service. If the channel has an unfinished release, the plan
 // counts as its replacement. The error wraps [record.ErrIllegal] if the release would be refused for its versions.
 // PreviewServices changes nothing.
 func (r *Runner) PreviewServices(ctx context.Context, text, stage string) (timeline.Services, error) {
-	rec, err := r.previewRecord(ctx, text, stage)
+	b, err := r.readPendingRelease(ctx, text, stage)
 	if err != nil {
 		return timeline.Services{}, err
 	}
-	return timeline.Of(rec, timeline.Input{}).Services, nil
-}
-
-// previewRecord returns the record with which a plan would begin, after the abort of a release that it replaces.
-func (r *Runner) previewRecord(ctx context.Context, text, stage string) (*record.Record, error) {
-	p, err := plan.ParseStage(text, stage)
-	if err != nil {
-		return nil, err
+	b.isReplacement = b.hasUnfinishedRelease()
+	if err := r.reader().RecordVersions(ctx, b.record, b.previousRelease, b.takeOver()); err != nil {
+		return timeline.Services{}, err
 	}
-	ch, err := r.client().Rules(ctx, p.Channel)
-	if err != nil {
-		return nil, err
-	}
-	last, err := r.client().Load(ctx, p.Channel, nil)
-	if err != nil && !errors.Is(err, record.ErrNoRelease) {
-		return nil, err
-	}
-	rec := record.Begun(p, text, stage)
-	if ch.IsActive() && !record.IsByHand(last, ch) {
-		if ch = ch.Clone(); !last.HasPassedVerification() {
-			ch.Stage = sdk.Both(sdk.Full).With(last.First(), sdk.Out)
-		}
-		rec.TakeOver(last, ch)
-	}
-	return rec, r.reader().RecordVersions(ctx, rec, last, ch)
+	return timeline.Of(b.record, timeline.Input{}).Services, nil
 }
 
 // checkChangesCode returns an error if a release without changed documents has nothing to do.
@@ -78,7 +55,7 @@ func (r *Runner) findDrift(ctx context.Context, rec *record.Record, st *store.St
 // refuseDrift returns an error if a rollback without force would undo anything else than its release.
 func (r *Runner) refuseDrift(ctx context.Context, rec *record.Record, st *store.Status) error {
 	found := r.findDrift(ctx, rec, st)
-	if len(found) == 0 || r.store.Configs(rec.Channel).IsForced() {
+	if len(found) == 0 || r.store.IsForced() {
 		return nil
 	}
 	byPlan := "to choose the versions yourself, apply a new plan"
@@ -97,7 +74,7 @@ func (r *Runner) describeDoubtsAboutRollback(ctx context.Context, rec *record.Re
 	if rec.State.Status != record.Completed {
 		return nil
 	}
-	if r.store.Configs(rec.Channel).IsForced() {
+	if r.store.IsForced() {
 		if st, err := r.store.Status(ctx, rec.Channel); err == nil {
 			lines = r.findDrift(ctx, rec, st)
 		}

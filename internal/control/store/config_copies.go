@@ -21,9 +21,6 @@ type Configs struct {
 // Configs returns the client of a channel.
 func (s *Store) Configs(channel string) Configs { return Configs{s, channel} }
 
-// IsForced reports whether the store has the option WithForce.
-func (c Configs) IsForced() bool { return c.storage.settings.Force }
-
 // copyType is the type of copies in Nacos.
 const copyType = "text"
 

@@ -76,6 +76,9 @@ func WithTimeout(d time.Duration) Option {
 // colour is drained.
 func WithForce(on bool) Option { return optionFunc(func(c *settings) { c.Force = on }) }
 
+// IsForced reports whether the store has the option [WithForce].
+func (s *Store) IsForced() bool { return s.settings.Force }
+
 // WithMixedVersions lets a release continue and finish while the processes of a service report
 // different versions. After the next publish, processes of any version get calls.
 func WithMixedVersions(on bool) Option {

@@ -30,7 +30,7 @@ func (e *Executor) refuseUnfitHost(ctx context.Context, rec *record.Record) erro
 		return err
 	}
 	s := &preflight.Snapshot{Host: preflight.Host{Deployment: AskHost(ctx, rec.ParsedPlan(), e.Deployer).Deployment}}
-	if e.Store.Configs(rec.Channel).IsForced() {
+	if e.Store.IsForced() {
 		s.Waivers = preflight.Forced
 	}
 	if refusals := preflight.Run(s, preflight.Begin).With(preflight.Refuse); len(refusals) > 0 {
