@@ -68,6 +68,7 @@ type registryInterceptor struct {
 
 	mu             sync.Mutex // held while the SDK takes over a registry, or looks for the rules
 	search         rulesSearch
+	hasServer      atomic.Bool // a server has begun to start
 	hasExportedAll atomic.Bool // a server has exported the services of the program
 }
 
@@ -99,6 +100,7 @@ func (i failingInvoker) Invoke(context.Context, base.Invocation) result.Result {
 
 // Export implements dubbo-go's protocol.
 func (f *registryInterceptor) Export(invoker base.Invoker) base.Exporter {
+	f.noticeServer()
 	if err := f.interceptRegistry(invoker.GetURL(), f.search.addService); err != nil {
 		fatal.End(f.adapter.tracer.Client(), err)
 		return nil

@@ -4,13 +4,16 @@ import (
 	"cmp"
 	"errors"
 	"maps"
+	"runtime"
 	"slices"
 	"strings"
 	"time"
 
 	"dubbo.apache.org/dubbo-go/v3/common"
 	"dubbo.apache.org/dubbo-go/v3/common/constant"
+	"dubbo.apache.org/dubbo-go/v3/common/extension"
 	"dubbo.apache.org/dubbo-go/v3/global"
+	"dubbo.apache.org/dubbo-go/v3/metadata/report"
 	"dubbo.apache.org/dubbo-go/v3/server"
 
 	"github.com/bluegreen-go/bluegreen/internal/process/fatal"
@@ -141,9 +144,29 @@ func (f *registryInterceptor) prepareSearch() {
 		f.hasExportedAll.Store(true)
 		return nil, false
 	}})
+	for _, protocol := range []string{constant.NacosKey, constant.ZookeeperKey, constant.EtcdV3Key} {
+		if inner := extension.GetMetadataReportFactory(protocol); inner != nil {
+			extension.SetMetadataReportFactory(protocol, func() report.MetadataReportFactory {
+				f.noticeServer()
+				return inner
+			})
+		}
+	}
 	checks := readiness.Of(f.adapter.tracer.Client())
 	checks.AddForStart(f.checkSearch)
 	checks.Add(f.checkProvider)
+}
+
+// noticeServer records that a server is starting, if Serve is among the callers. A server first connects to its metadata
+// reports, and then exports its services. Only these two can take long, and both call noticeServer.
+func (f *registryInterceptor) noticeServer() {
+	stack := make([]uintptr, 32)
+	isServe := func(function string) bool {
+		return strings.HasPrefix(function, "dubbo.apache.org/dubbo-go/v3/server.(*Server).Serve")
+	}
+	if slices.ContainsFunc(census.FunctionNames(stack[:runtime.Callers(0, stack)]), isServe) {
+		f.hasServer.Store(true)
+	}
 }
 
 // checkProvider returns an error while a provider with a colour has no Nacos. No release could drain it.
@@ -162,7 +185,7 @@ func (f *registryInterceptor) checkSearch() error {
 		return nil
 	case f.adapter.registrations.isAwaitingRules.Load():
 		return errors.New("the process is looking for its rules in the registries of dubbo-go")
-	case !f.hasExportedAll.Load() && census.IsRunning(census.Dubbo):
+	case f.hasServer.Load() && !f.hasExportedAll.Load():
 		return errors.New("the server of dubbo-go has not exported its services yet")
 	}
 	return nil

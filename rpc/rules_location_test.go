@@ -1,6 +1,9 @@
 package rpc
 
 import (
+	"context"
+	"errors"
+	"runtime"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -8,7 +11,11 @@ import (
 
 	"dubbo.apache.org/dubbo-go/v3/common"
 	"dubbo.apache.org/dubbo-go/v3/common/constant"
+	"dubbo.apache.org/dubbo-go/v3/common/extension"
 	"dubbo.apache.org/dubbo-go/v3/global"
+	"dubbo.apache.org/dubbo-go/v3/metadata/report"
+	dubboregistry "dubbo.apache.org/dubbo-go/v3/registry"
+	"dubbo.apache.org/dubbo-go/v3/server"
 
 	"github.com/bluegreen-go/bluegreen/internal/process/readiness"
 	"github.com/bluegreen-go/bluegreen/internal/test/sdktest"
@@ -111,5 +118,51 @@ func TestOnlyAProviderWithAColourNeedsNacos(t *testing.T) {
 		if err := f.checkProvider(); (err == nil) != c.isReady {
 			t.Errorf("%+v: got the error %v", c, err)
 		}
+	}
+}
+
+// unopenedSource is a source whose location is still unknown.
+type unopenedSource struct{ sdk.Source }
+
+func (unopenedSource) Opened() <-chan struct{} { return nil }
+
+func (unopenedSource) Load(context.Context, string) (string, error) {
+	return "", errors.New("the source is not open")
+}
+
+// reportFactoryFunc runs when dubbo-go connects to a metadata report.
+type reportFactoryFunc func()
+
+func (f reportFactoryFunc) CreateMetadataReport(*common.URL) report.MetadataReport {
+	f()
+	return nil
+}
+
+func TestProcessIsNotReadyWhileItsServerConnectsToAMetadataReport(t *testing.T) {
+	source, err := sdk.NewMemorySource()
+	if err != nil {
+		t.Fatal(err)
+	}
+	client := sdktest.NewClient(t, sdk.Identity{Service: "order"}, unopenedSource{source})
+	f := &registryInterceptor{adapter: &Installed{tracer: tracing.New(client)}, host: &undecidedHost{}}
+	result := make(chan error)
+	extension.SetMetadataReportFactory(constant.EtcdV3Key, func() report.MetadataReportFactory {
+		return reportFactoryFunc(func() {
+			result <- f.checkSearch()
+			runtime.Goexit() // so that the server opens no port
+		})
+	})
+	f.prepareSearch()
+	srv, err := server.NewServer(server.WithServerRegistry(dubboregistry.WithEtcdV3(), dubboregistry.WithAddress("127.0.0.1:1")))
+	if err != nil {
+		t.Fatal(err)
+	}
+	go extension.GetMetadataReportFactory(constant.EtcdV3Key).CreateMetadataReport(nil)
+	if err := <-result; err != nil {
+		t.Errorf("while a client connects: got %v, want that the process may be ready", err)
+	}
+	go func() { t.Errorf("the server has ended with %v", srv.Serve()) }()
+	if err := <-result; err == nil {
+		t.Error("while the server connects: got no error, want that the process is not ready")
 	}
 }
