@@ -1,4 +1,5 @@
-// Package private reads the one unexported field of package context that the SDK needs.
+// Package private uses the unexported types of package context. That package cannot list the values of a context, so
+// the SDK copies the layers that hold them.
 package private
 
 import (
@@ -8,9 +9,9 @@ import (
 
 var withoutCancelType = reflect.TypeOf(context.WithoutCancel(context.Background()))
 
-// ParentOfWithoutCancel returns the argument of [context.WithoutCancel] if ctx is its result, and otherwise nil. It also
+// parentOfWithoutCancel returns the argument of [context.WithoutCancel] if ctx is its result, and otherwise nil. It also
 // returns nil if a later version of Go stores that argument differently.
-func ParentOfWithoutCancel(ctx context.Context) context.Context {
+func parentOfWithoutCancel(ctx context.Context) context.Context {
 	if reflect.TypeOf(ctx) != withoutCancelType || withoutCancelType.Kind() != reflect.Struct || withoutCancelType.NumField() != 1 {
 		return nil
 	}
