@@ -112,7 +112,7 @@ func (r *Roster) TooFewProcessesBlockers(ch *sdk.Channel, need func(service stri
 		reports[i] = m.Report
 	}
 	others, absent := CompareServices(ch, reports)
-	isReached := r.reachedColors()
+	reaches := r.reaches()
 	for _, s := range ch.Services {
 		for _, c := range sdk.Colors {
 			of := sdk.Identity{Service: s, Color: c}
@@ -120,7 +120,7 @@ func (r *Roster) TooFewProcessesBlockers(ch *sdk.Channel, need func(service stri
 			if isNeeded := IsColorServing(ch, c) && ch.HasOn(s, c) && !ch.IsWaived(s, c); !isNeeded || have >= want {
 				continue
 			}
-			if have == 0 && isReached[ServiceColorKey(of)] {
+			if have == 0 && reaches[ServiceColorKey(of)] == Reached {
 				blockers = append(blockers, NewBlocker(of, KindUnlisted, msgUnlisted.New()))
 				continue
 			}

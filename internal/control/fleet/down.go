@@ -16,11 +16,11 @@ func (r *Roster) DownServiceBlockers(ch *sdk.Channel, color sdk.Color, need func
 	if !ch.IsActive() || !IsColorServing(ch, color) {
 		return nil
 	}
-	running, isReached := r.runningProcesses(ch), r.reachedColors()
+	running, reaches := r.runningProcesses(ch), r.reaches()
 	for _, service := range ch.Services {
 		id := sdk.Identity{Service: service, Color: color}
-		isCalled, isRetained := isReached[ServiceColorKey(id)]
-		doubts := Doubts{IsReached: isCalled}
+		reach := reaches[ServiceColorKey(id)]
+		doubts := Doubts{IsReached: reach == Reached}
 		isDown := StateOf(service, color, running[service], doubts).Presence == Down
 		isOtherUp := StateOf(service, color.Other(), running[service], Doubts{}).Presence == Running
 		wasUp := true
@@ -30,7 +30,7 @@ func (r *Roster) DownServiceBlockers(ch *sdk.Channel, color sdk.Color, need func
 		isNeeded := ch.HasOn(service, color) && !ch.IsWaived(service, color) && need(service, color) > 0
 		if isLost := wasUp && isDown; isLost && isOtherUp && isNeeded {
 			text := msgColorDown
-			if isRetained {
+			if reach == Avoided {
 				text = msgLostAndFailing
 			}
 			blockers = append(blockers, NewBlocker(id, KindDown, text.New(message.Color(color.Other()))))

@@ -16,16 +16,26 @@ var (
 	msgLostAndFailing = message.Declare("blocker.lost-and-failing", "has no process in Nacos, and nearly all calls to its processes fail; only colour %s serves this service")
 )
 
-// AddReachedColors adds the colours of services that a caller reaches although Nacos has lost them. The keys are those of
-// [ServiceColorKey]. A colour that any caller avoids gets the value false: the other callers may make no calls to it.
-func AddReachedColors(isReached map[string]bool, caller *sdk.Report) {
+// Reach says what callers do with a colour of a service that Nacos has lost. A higher value prevails over a lower one.
+type Reach int
+
+// The values of [Reach].
+const (
+	Unretained Reach = iota // no caller keeps its instances
+	Reached                 // callers still call it
+	Avoided                 // a caller avoids it because its calls fail; the other callers may make no calls to it
+)
+
+// Reaches has the [Reach] of each lost colour, by [ServiceColorKey].
+type Reaches map[string]Reach
+
+// Add adds the lost colours in the report of a caller.
+func (all Reaches) Add(caller *sdk.Report) {
 	for _, key := range readColors(caller, presence.Section) {
-		if _, isKnown := isReached[key]; !isKnown {
-			isReached[key] = true
-		}
+		all[key] = max(all[key], Reached)
 	}
 	for _, key := range readColors(caller, presence.FailingSection) {
-		isReached[key] = false
+		all[key] = Avoided
 	}
 }
 
@@ -34,29 +44,29 @@ func readColors(caller *sdk.Report, section string) []string {
 	return slices.Concat(sections...)
 }
 
-// reachedColors returns the result of [AddReachedColors] for all processes that report.
-func (r *Roster) reachedColors() map[string]bool {
-	isReached := map[string]bool{}
+// reaches returns the lost colours in the reports of all processes.
+func (r *Roster) reaches() Reaches {
+	all := Reaches{}
 	for _, m := range r.members {
 		if m.isReporting {
-			AddReachedColors(isReached, &m.Report)
+			all.Add(&m.Report)
 		}
 	}
-	return isReached
+	return all
 }
 
 // UnlistedServiceBlockers returns the services that serve on the colour without any process that reports. They are not
 // down, so users may return to them. But they follow no new rules, so a release cannot continue.
 func (r *Roster) UnlistedServiceBlockers(ch *sdk.Channel, color sdk.Color) (blockers []Blocker) {
-	isReached := r.reachedColors()
-	if len(isReached) == 0 || !ch.IsActive() || !IsColorServing(ch, color) {
+	reaches := r.reaches()
+	if len(reaches) == 0 || !ch.IsActive() || !IsColorServing(ch, color) {
 		return nil
 	}
 	running := r.runningProcesses(ch)
 	for _, service := range ch.Services {
 		id := sdk.Identity{Service: service, Color: color}
 		hasReport := StateOf(service, color, running[service], Doubts{}).Presence == Running
-		if isReached[ServiceColorKey(id)] && !hasReport && !ch.IsWaived(service, color) {
+		if reaches[ServiceColorKey(id)] == Reached && !hasReport && !ch.IsWaived(service, color) {
 			blockers = append(blockers, NewBlocker(id, KindUnlisted, msgUnlisted.New()))
 		}
 	}

@@ -46,17 +46,17 @@ func TestColourThatOneCallerAvoidsIsDown(t *testing.T) {
 	for _, sections := range [][2]string{{presence.Section, presence.FailingSection}, {presence.FailingSection, presence.Section}} {
 		var none sdk.ChannelReport
 		reports := []sdk.Report{report("a", "order", sdk.Green, 1, none), report("b", "order", sdk.Blue, 2, none), report("c", "payment", sdk.Blue, 3, none)}
-		isReached := map[string]bool{}
+		reaches := Reaches{}
 		for i, name := range sections {
 			reports[i].Sections = map[string][]json.RawMessage{name: {json.RawMessage(`["payment/green"]`)}}
-			AddReachedColors(isReached, &reports[i])
+			reaches.Add(&reports[i])
 		}
 		r, ch := NewRoster(), channel()
 		r.Observe(time.Unix(1_800_000_000, 0), reports)
 		got := Summarize(slices.Concat(r.DownServiceBlockers(ch, sdk.Green, func(string, sdk.Color) int { return 1 }), r.UnlistedServiceBlockers(ch, sdk.Green)))
 		const want = "payment/green down has no process in Nacos, and nearly all calls to its processes fail; only colour blue serves this service"
-		if got != want || isReached["payment/green"] {
-			t.Errorf("%q: got %q and %v, want %q and no reached colour", sections, got, isReached, want)
+		if got != want || reaches["payment/green"] != Avoided {
+			t.Errorf("%q: got %q and %v, want %q and an avoided colour", sections, got, reaches, want)
 		}
 		if missed := servicesMissedByCallers(ch, sdk.Green, reports); !slices.Equal(missed, []string{"payment"}) {
 			t.Errorf("%q: got the missed services %q, want payment", sections, missed)

@@ -33,16 +33,16 @@ type View struct {
 	// OutageEnd is [ReconnectTime] after the last request that the backend has not answered.
 	OutageEnd time.Time
 
-	isSilent  bool // no process reports, so the reports prove nothing
-	missing   []Member
-	running   map[string][]Process
-	isReached map[string]bool // see [AddReachedColors]
+	isSilent bool // no process reports, so the reports prove nothing
+	missing  []Member
+	running  map[string][]Process
+	reaches  Reaches
 }
 
 // View returns the view of a channel's fleet.
 func (r *Roster) View(ch *sdk.Channel, outageEnd, now time.Time) View {
 	present, missing := r.PresentAndMissing()
-	v := View{Now: now, OutageEnd: outageEnd, isSilent: len(present) == 0, running: r.runningProcesses(ch), isReached: r.reachedColors()}
+	v := View{Now: now, OutageEnd: outageEnd, isSilent: len(present) == 0, running: r.runningProcesses(ch), reaches: r.reaches()}
 	for _, m := range WithoutWaived(ch, missing) {
 		v.missing = append(v.missing, *m)
 	}
@@ -91,6 +91,6 @@ func (v View) Reconnecting() (blockers []Blocker) {
 // while a caller reaches one.
 func (v View) Service(service string, color sdk.Color) ServiceState {
 	isReconnecting := slices.ContainsFunc(v.Reconnecting(), func(b Blocker) bool { return b.Service == service && b.Color == color })
-	isReached := v.isReached[ServiceColorKey(sdk.Identity{Service: service, Color: color})]
+	isReached := v.reaches[ServiceColorKey(sdk.Identity{Service: service, Color: color})] == Reached
 	return StateOf(service, color, v.running[service], Doubts{IsReconnecting: isReconnecting, IsReached: isReached})
 }

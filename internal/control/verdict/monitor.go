@@ -165,14 +165,14 @@ func (m *Monitor) updateProcesses(ch *sdk.Channel, reports []sdk.Report, now tim
 		isDead := !present[newServiceColor(p.id)] && ch.StageOf(p.id.Color) == sdk.Full
 		return ch.StageOf(p.id.Color) == sdk.Out || p.mayBeRedeployed && !isDead
 	})
-	isReached := map[string]bool{}
+	reaches := fleet.Reaches{}
 	for i := range reports {
-		fleet.AddReachedColors(isReached, &reports[i])
+		reaches.Add(&reports[i])
 	}
 	for _, p := range m.processes {
 		switch {
 		case p.isPresent || p.replacement != nil:
-		case isReached[fleet.ServiceColorKey(p.id)]: // it may have lost only Nacos
+		case reaches[fleet.ServiceColorKey(p.id)] == fleet.Reached: // it may have lost only Nacos
 			p.missingDuration = 0
 			m.findReplacement(p)
 		case present[serviceColor{p.id.Service, p.id.Color.Other()}], len(present) > 0 && !ch.HasOn(p.id.Service, p.id.Color.Other()):

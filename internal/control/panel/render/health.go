@@ -9,6 +9,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/control/status/timeline"
 	"github.com/bluegreen-go/bluegreen/internal/control/verdict"
+	"github.com/bluegreen-go/bluegreen/internal/control/verdict/compare"
 	"github.com/bluegreen-go/bluegreen/internal/message"
 )
 
@@ -132,7 +133,7 @@ func (v *Views) findingFigures(f verdict.Finding) string {
 		name = "slow"
 	}
 	number := func(n int64) string { return strconv.FormatInt(n, 10) }
-	if f.Measure == "duration" {
+	if f.Measure == compare.Duration {
 		number = func(n int64) string { return formatSeconds(time.Duration(n).Seconds()) }
 	}
 	return v.Text("finding."+name, strings.TrimSpace(f.Service+" "+f.Operation), v.Color(f.New), number(f.Bad.Of(f.New)), number(f.All.Of(f.New)),

@@ -4,6 +4,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/fleet/counts"
 	"github.com/bluegreen-go/bluegreen/internal/control/verdict"
 	"github.com/bluegreen-go/bluegreen/internal/control/verdict/cause"
+	"github.com/bluegreen-go/bluegreen/internal/control/verdict/compare"
+	"github.com/bluegreen-go/bluegreen/internal/report/outcome"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -16,13 +18,13 @@ func (r *Record) RecordCause(table counts.Table, h *verdict.Health) {
 	r.Facts.Cause = r.findCause(table, suspect)
 }
 
-// suspectOf reads the documented values of [verdict.Finding.Measure] and [verdict.Finding.Of].
+// suspectOf returns where the search for the cause of a finding begins.
 func suspectOf(f verdict.Finding) cause.Suspect {
-	s := cause.Suspect{Service: f.Service, Operation: f.Operation, IsSlow: f.Limit > 0 || f.Measure == "duration"}
+	s := cause.Suspect{Service: f.Service, Operation: f.Operation, IsSlow: f.Limit > 0 || f.Measure == compare.Duration}
 	switch f.Measure {
 	case "":
-		s.HasBadResults = !s.IsSlow && f.Of != "logs" && f.Of != "processes"
-	case "answer", "outcome", "new", "referred", "brake", "canceled":
+		s.HasBadResults = !s.IsSlow && f.Of != compare.UnitByKind[outcome.Log] && f.Of != compare.Processes
+	case compare.Answer, compare.Outcome, compare.NewWork, compare.Referred, compare.Brake, compare.Canceled:
 		s.HasBadResults = true
 	}
 	return s
