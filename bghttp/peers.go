@@ -17,6 +17,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/registry/route/view"
 	"github.com/bluegreen-go/bluegreen/internal/report/outcome"
 	"github.com/bluegreen-go/bluegreen/internal/request/hop"
+	"github.com/bluegreen-go/bluegreen/internal/request/lostcolor"
 	"github.com/bluegreen-go/bluegreen/internal/rules/listdemand"
 	"github.com/bluegreen-go/bluegreen/registry"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -36,7 +37,7 @@ type peers struct {
 	hop.Config
 	client *sdk.Client
 	list   route.List[*peer]
-	lost   *outcome.LostColors
+	lost   *lostcolor.Breaker
 }
 
 type peer struct {
@@ -65,7 +66,7 @@ func newPeers(client *sdk.Client, server *http.Server, l net.Listener, opts []tr
 	if p.Link, err = hop.NewLink(server); err != nil {
 		return nil, fmt.Errorf("bghttp: failed to prepare TLS between the colours: %w", err)
 	}
-	p.Peers, p.lost = p.ofOtherColor, &outcome.RecorderOf(client).LostColors
+	p.Peers, p.lost = p.ofOtherColor, lostcolor.Of(client)
 	client.OnShutdown(sdk.StopClients, "connections to the other colour", func(context.Context) error { p.Link.Reset(); return nil })
 	if p.IsEntry {
 		p.Balanced, p.StreamGracePeriod = followBalancer(client).context, streamGracePeriod

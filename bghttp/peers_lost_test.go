@@ -8,6 +8,7 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
 
 	"github.com/bluegreen-go/bluegreen/internal/report/outcome"
+	"github.com/bluegreen-go/bluegreen/internal/request/lostcolor"
 	"github.com/bluegreen-go/bluegreen/internal/test/sdktest"
 	"github.com/bluegreen-go/bluegreen/registry"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -23,11 +24,11 @@ func TestEntryForwardsOnlyProbesToALostColourThatFails(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			p := &peers{client: sdktest.NewClient(t, sdk.Identity{Service: "web", Color: sdk.Blue}, source), lost: &outcome.LostColors{}}
+			p := &peers{client: sdktest.NewClient(t, sdk.Identity{Service: "web", Color: sdk.Blue}, source), lost: &lostcolor.Breaker{}}
 			synctest.Wait()
 			metadata := map[string]string{registry.KeyService: "web", registry.KeyColor: "green", secretKey: "secret"}
 			p.setInstances([]model.Instance{{Ip: "10.0.0.1", Port: 80, Enable: true, Healthy: true, Metadata: metadata}})
-			p.lost.Set(p, []outcome.LostColor{{Service: "web", Color: outcome.Color(sdk.Green), HasAlternative: true}})
+			p.lost.Set(p, []lostcolor.Loss{{Service: "web", Color: outcome.Color(sdk.Green), HasAlternative: true}})
 			got := 0 // of the 300 requests in the last 30 s
 			for i := range 900 {
 				if len(p.ofOtherColor()) > 0 {

@@ -12,7 +12,7 @@ import (
 
 // An instance that Nacos no longer lists may still serve: Nacos has restarted, or only the provider has lost its
 // connection. A subscriber retains such an instance while there is evidence for that. [evidence.retains] is the rule.
-// An instance whose calls fail stays in the list for probes; outcome.LostColors decides which calls it gets.
+// An instance whose calls fail stays in the list for probes; lostcolor.Breaker decides which calls it gets.
 const (
 	maxRetention  = 10 * time.Second // how long an outage explains a missing instance after Nacos is back
 	probeInterval = time.Second      // between two reviews of the missing instances

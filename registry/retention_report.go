@@ -6,6 +6,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/internal/registry/presence"
 	"github.com/bluegreen-go/bluegreen/internal/report/outcome"
+	"github.com/bluegreen-go/bluegreen/internal/request/lostcolor"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -19,7 +20,7 @@ type reachedColors struct {
 	avoided []string // their calls fail, so they get only probes
 }
 
-func (n *Naming) lostColors() *outcome.LostColors { return &outcome.RecorderOf(n.client).LostColors }
+func (n *Naming) lostColors() *lostcolor.Breaker { return lostcolor.Of(n.client) }
 
 // isFailing reports whether nearly all calls of the process to a colour fail.
 func (n *Naming) isFailing(c serviceColor) bool {
@@ -38,10 +39,10 @@ func (s *subscriber) setReachedColors(colors []serviceColor) {
 		return
 	}
 	n := s.naming
-	var lost []outcome.LostColor
+	var lost []lostcolor.Loss
 	for _, c := range colors {
 		hasAlternative := s.hasEnabledInstance(serviceColor{c.service, c.color.Other()})
-		lost = append(lost, outcome.LostColor{Service: c.service, Color: outcome.Color(c.color), HasAlternative: hasAlternative})
+		lost = append(lost, lostcolor.Loss{Service: c.service, Color: outcome.Color(c.color), HasAlternative: hasAlternative})
 	}
 	n.lostColors().Set(s, lost)
 	n.lostColors().Update(time.Now()) // a client without a reporter takes no samples

@@ -13,6 +13,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/internal/process/readiness"
 	"github.com/bluegreen-go/bluegreen/internal/report/outcome"
+	"github.com/bluegreen-go/bluegreen/internal/request/lostcolor"
 	"github.com/bluegreen-go/bluegreen/internal/rules/follow"
 	"github.com/bluegreen-go/bluegreen/internal/rules/kept"
 	"github.com/bluegreen-go/bluegreen/internal/rules/listdemand"
@@ -35,6 +36,7 @@ type Client struct {
 	follower       *follow.Follower
 	activity       Activity
 	outcomes       outcome.Recorder
+	lostColors     *lostcolor.Breaker
 	savedDocuments kept.Documents
 	samplingMu     sync.Mutex // held by sampleOutcomes
 	rules          atomic.Pointer[Rules]
@@ -146,6 +148,7 @@ func NewClient(id Identity, source Source, opts ...Option) (*Client, error) {
 		Apply:    c.applyPushes, Read: c.readOutdatedDocuments, Done: c.finishReadRound,
 	})
 	c.sharedValues[outcome.SharedKey{}], c.sharedValues[kept.SharedKey{}] = &c.outcomes, &c.savedDocuments
+	c.lostColors = lostcolor.Of(c)
 	c.savedDocuments.ReadLastGoodFile = func() map[string]string { return c.lastGoodFileIfSameSource().Documents }
 	c.savedDocuments.LastGoodPath = c.cfg.lastGoodPath
 	c.activity.onBusyChange = c.onActivityChange

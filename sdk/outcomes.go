@@ -58,6 +58,7 @@ func (c *Client) sampleOutcomes(now time.Time) {
 		releases = append(releases, r)
 	}
 	c.outcomes.Sample(c.wallTime(now), releases)
+	c.lostColors.Update(time.Now()) // it needs no wall clock
 	for i, r := range releases {
 		if isBraking := c.outcomes.Channel(r.Channel).IsBraking(); isBraking && !wasBraking[i] {
 			c.cfg.logger.Warn("bluegreen: the new code fails while the old code works; this process sends it only probes", "channel", r.Channel, "color", Color(r.MayBrake))

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 
 	"github.com/bluegreen-go/bluegreen/internal/report/outcome"
+	"github.com/bluegreen-go/bluegreen/internal/request/lostcolor"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -27,8 +28,9 @@ type Counters struct {
 	carrierConflicts                                       atomic.Int64
 	registrations                                          registrations
 	durations                                              durations
-	outcomes                                               *outcome.Recorder // of the client
-	identity                                               sdk.Identity      // of the process
+	outcomes                                               *outcome.Recorder  // of the client
+	lostColors                                             *lostcolor.Breaker // of the client
+	identity                                               sdk.Identity       // of the process
 }
 
 // series identifies one count. Each table uses only some of the fields.

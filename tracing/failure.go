@@ -87,7 +87,7 @@ func (t *Trail) countAttempt(ctx context.Context, d sdk.Decision, service string
 		return
 	}
 	if !result.IsCanceled || isBlamed {
-		t.counters.outcomes.LostColors.Count(service, outcome.Color(d.Color), result.Failed || result.IsCanceled)
+		t.counters.lostColors.Count(service, outcome.Color(d.Color), result.Failed || result.IsCanceled)
 	}
 	counts := t.counters.outcomes.Channel(d.Channel)
 	if counts == nil {

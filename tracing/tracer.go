@@ -12,6 +12,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/internal/report/census"
 	"github.com/bluegreen-go/bluegreen/internal/report/outcome"
+	"github.com/bluegreen-go/bluegreen/internal/request/lostcolor"
 	"github.com/bluegreen-go/bluegreen/internal/request/lostcontext"
 	"github.com/bluegreen-go/bluegreen/internal/rules/listdemand"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -50,9 +51,11 @@ type processKey struct{}
 // New returns a tracer that follows the rules of client. All tracers of a client share the same
 // [Counters].
 func New(client *sdk.Client) *Tracer {
-	recorder := outcome.RecorderOf(client)
+	recorder, lostColors := outcome.RecorderOf(client), lostcolor.Of(client)
 	recorder.Logger.Store(client.Logger())
-	p := client.Shared(processKey{}, func() any { return &processState{counters: Counters{outcomes: recorder, identity: client.Identity()}} }).(*processState)
+	p := client.Shared(processKey{}, func() any {
+		return &processState{counters: Counters{outcomes: recorder, lostColors: lostColors, identity: client.Identity()}}
+	}).(*processState)
 	return &Tracer{
 		client: client, counters: &p.counters, lostContexts: lostContextDetector(client, recorder), process: p,
 		dns: &p.dns, traces: &p.traces, census: censusRecorder(client), listDemand: listdemand.Of(client),

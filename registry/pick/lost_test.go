@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/report/outcome"
+	"github.com/bluegreen-go/bluegreen/internal/request/lostcolor"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -40,8 +41,8 @@ func TestLostColourThatFailsGetsOnlyProbes(t *testing.T) {
 			ch := checkoutChannel(0, 1)
 			c.change(ch)
 			s, client := setup(t, clientListing(instance("blue", 1, "blue", 100), instance("green", 1, "green", 100)), ch)
-			lost := &outcome.RecorderOf(client).LostColors
-			lost.Set(t, []outcome.LostColor{{Service: "order", Color: outcome.Color(sdk.Green), HasAlternative: true}})
+			lost := lostcolor.Of(client)
+			lost.Set(t, []lostcolor.Loss{{Service: "order", Color: outcome.Color(sdk.Green), HasAlternative: true}})
 			got := map[string]int{}
 			for i := range 900 {
 				if tried := callFailingGreen(t, s); i >= 600 {

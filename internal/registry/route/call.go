@@ -12,6 +12,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/internal/registry/route/view"
 	"github.com/bluegreen-go/bluegreen/internal/report/outcome"
+	"github.com/bluegreen-go/bluegreen/internal/request/lostcolor"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
@@ -62,7 +63,7 @@ type Call struct {
 	trail                      *tracing.Trail
 	start                      tracing.CallStart // the lock of the trail guards it
 	rules                      *sdk.Rules        // one snapshot for all attempts
-	lostColors                 *outcome.LostColors
+	lostColors                 *lostcolor.Breaker
 	ownsTrail                  bool   // the call has opened the trail: it is itself a request
 	endStandaloneInFlightCount func() // ends the count of a call that began after its request had ended; nil otherwise
 	isEnded                    atomic.Bool

@@ -3,6 +3,7 @@ package route
 import (
 	"github.com/bluegreen-go/bluegreen/internal/registry/route/view"
 	"github.com/bluegreen-go/bluegreen/internal/report/outcome"
+	"github.com/bluegreen-go/bluegreen/internal/request/lostcolor"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
@@ -10,13 +11,13 @@ import (
 // cachedLostColors saves each call the lookup in the client.
 type cachedLostColors struct {
 	tracer *tracing.Tracer
-	colors *outcome.LostColors
+	colors *lostcolor.Breaker
 }
 
-func (s *Starter) lostColorsOf(tracer *tracing.Tracer) *outcome.LostColors {
+func (s *Starter) lostColorsOf(tracer *tracing.Tracer) *lostcolor.Breaker {
 	cached := s.lostColors.Load()
 	if cached == nil || cached.tracer != tracer {
-		cached = &cachedLostColors{tracer, &outcome.RecorderOf(tracer.Client()).LostColors}
+		cached = &cachedLostColors{tracer, lostcolor.Of(tracer.Client())}
 		s.lostColors.Store(cached)
 	}
 	return cached.colors

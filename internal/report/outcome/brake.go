@@ -13,49 +13,50 @@ const (
 	minFaultDuration = 2 * time.Second
 	// minOldRequests is the number of requests that show whether the old code works.
 	minOldRequests = 5
-	// probeInterval is below [SlotLength], so the verdict gets evidence in each interval.
-	probeInterval = 3 * time.Second
-	// faultMemory releases a brake whose probes no longer meet the fault.
-	faultMemory = 30 * time.Second
+	// ProbeInterval is below [SlotLength], so the verdict gets evidence in each interval.
+	ProbeInterval = 3 * time.Second
+	// FaultMemory releases a brake whose probes no longer meet the fault.
+	FaultMemory = 30 * time.Second
 )
 
-// failureScore follows the requests of one colour. Its owner resets it when the score is 0 or less.
-type failureScore struct {
-	score                     int64
-	firstFailure, lastFailure time.Time
+// FailureScore follows the requests of one colour. Its owner resets it when the score is 0 or less.
+type FailureScore struct {
+	Score        int64
+	LastFailure  time.Time
+	firstFailure time.Time
 }
 
-// add adds the requests that have ended since the last call.
-func (s *failureScore) add(now time.Time, c Counts) {
-	if s.score == 0 {
+// Add adds the requests that have ended since the last call.
+func (s *FailureScore) Add(now time.Time, c Counts) {
+	if s.Score == 0 {
 		s.firstFailure = now
 	}
 	if c.Failed > 0 {
-		s.lastFailure = now
+		s.LastFailure = now
 	}
-	s.score = min(brakeScore, s.score+c.Failed-2*(c.Ended-c.Failed))
+	s.Score = min(brakeScore, s.Score+c.Failed-2*(c.Ended-c.Failed))
 }
 
-// isAtLimit reports whether enough requests have failed, and for long enough.
-func (s *failureScore) isAtLimit() bool {
-	return s.score == brakeScore && s.lastFailure.Sub(s.firstFailure) >= minFaultDuration
+// IsAtLimit reports whether enough requests have failed, and for long enough.
+func (s *FailureScore) IsAtLimit() bool {
+	return s.Score == brakeScore && s.LastFailure.Sub(s.firstFailure) >= minFaultDuration
 }
 
 // faultDetector watches the whole requests of a process, or its calls to one service.
 type faultDetector struct {
-	failureScore              // of the new code
+	FailureScore              // of the new code
 	oldEnded, oldFailed int64 // in the same time as the failures
 	isPlain             bool  // the new code fails while the old code works
 }
 
 // observe adds the requests of both colours that have ended since the last call.
 func (d *faultDetector) observe(now time.Time, newCode, oldCode Counts) {
-	d.add(now, newCode)
+	d.Add(now, newCode)
 	d.oldEnded, d.oldFailed = d.oldEnded+oldCode.Ended, d.oldFailed+oldCode.Failed
 	switch isOldKnown := d.oldEnded >= minOldRequests; {
-	case d.score <= 0, now.Sub(d.lastFailure) >= faultMemory, isOldKnown && 2*d.oldFailed >= d.oldEnded:
+	case d.Score <= 0, now.Sub(d.LastFailure) >= FaultMemory, isOldKnown && 2*d.oldFailed >= d.oldEnded:
 		*d = faultDetector{}
-	case isOldKnown && d.isAtLimit():
+	case isOldKnown && d.IsAtLimit():
 		d.isPlain = d.isPlain || 5*d.oldFailed <= d.oldEnded
 		d.oldEnded, d.oldFailed = 0, 0
 	}
@@ -105,7 +106,7 @@ func (b *brake) update(now time.Time, color Color) bool {
 		}
 		s.newCode, s.oldCode = Counts{}, Counts{}
 	}
-	if now.Sub(b.probeAt).Round(time.Second) >= probeInterval {
+	if now.Sub(b.probeAt).Round(time.Second) >= ProbeInterval {
 		b.probeAt = now
 		b.hasProbe.Store(true)
 	}

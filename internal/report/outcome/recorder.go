@@ -33,8 +33,6 @@ type Recorder struct {
 	OnSample atomic.Pointer[func(isMember bool) (hasNews bool)]
 	// Logger gets a record for each [Example]; nil: none is logged.
 	Logger atomic.Pointer[slog.Logger]
-	// LostColors judges the colours that Nacos has lost. It outlasts a change of the release.
-	LostColors LostColors
 
 	marks        markTable
 	channels     atomic.Pointer[[]*Channel]
@@ -96,7 +94,6 @@ func (r *Recorder) Sample(now time.Time, releases []Release) {
 	if !slices.Equal(next, r.all()) {
 		r.channels.Store(&next)
 	}
-	r.LostColors.Update(time.Now()) // it needs no wall clock
 	own := slices.IndexFunc(next, (*Channel).IsMember)
 	if onSample := r.OnSample.Load(); onSample != nil && (*onSample)(own >= 0) && own >= 0 {
 		next[own].requestCount.Add(1)

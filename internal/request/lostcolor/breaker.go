@@ -1,4 +1,5 @@
-package outcome
+// Package lostcolor has the circuit breaker for a colour of a service that Nacos has lost, and that callers retain.
+package lostcolor
 
 import (
 	"maps"
@@ -6,9 +7,13 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/bluegreen-go/bluegreen/internal/report/outcome"
 )
 
 const (
+	// colorCount is the length of an array with an [outcome.Color] as its index.
+	colorCount = 3
 	// maxLossDelay is how long Nacos may still list a process after a fault. It needs three minutes if the fault also
 	// hits the server of that process. Failures that have begun earlier have another cause.
 	maxLossDelay = 4 * time.Minute
@@ -22,23 +27,32 @@ const (
 	minUpdateInterval = 500 * time.Millisecond
 )
 
-// LostColor is a colour of a service that a caller retains although Nacos has lost it.
-type LostColor struct {
+// Loss is a colour of a service that a caller retains although Nacos has lost it.
+type Loss struct {
 	Service        string
-	Color          Color
+	Color          outcome.Color
 	HasAlternative bool // the caller has an enabled instance of the other colour
 }
 
-// LostColors decides whether a caller avoids a lost colour, because nearly all calls to it fail. It uses the score of
+// Breaker decides whether a caller avoids a lost colour, because nearly all calls to it fail. It uses the score of
 // the brake. The zero value is ready to use, and its methods may be called concurrently.
 //
-// A service is named as in an [Attempt]: several services behind one list are separated by commas.
-type LostColors struct {
+// A service is named as in an [outcome.Attempt]: several services behind one list are separated by commas.
+type Breaker struct {
 	services atomic.Pointer[map[string]*calledService] // immutable; only services with a failed call
 
 	mu         sync.Mutex // held to add a service, and for the fields below and each colorHealth
-	lostByList map[any][]LostColor
+	lostByList map[any][]Loss
 	updatedAt  time.Time
+}
+
+type sharedKey struct{}
+
+// Of returns the breaker of the process with this client of the SDK.
+func Of(client interface {
+	Shared(key any, create func() any) any
+}) *Breaker {
+	return client.Shared(sharedKey{}, func() any { return &Breaker{} }).(*Breaker)
 }
 
 // calledService has the calls to each colour of one service.
@@ -51,7 +65,7 @@ type calledService [colorCount]struct {
 
 // colorHealth is what a caller knows about its calls to one colour of a service.
 type colorHealth struct {
-	failureScore
+	outcome.FailureScore
 	failingSince    time.Time // zero unless the score has reached its limit, and has stayed above 0
 	hasFailedInLoss bool      // the failures have begun with a loss of the colour, or after it
 	lastCall        time.Time // includes diverted calls
@@ -61,22 +75,22 @@ type colorHealth struct {
 }
 
 // observe adds the calls since the last update. diverted counts those that went to the other colour instead.
-func (h *colorHealth) observe(now time.Time, calls Counts, diverted int64, isLost bool) {
-	isOutdated := now.Sub(h.lastFailure) >= faultMemory
+func (h *colorHealth) observe(now time.Time, calls outcome.Counts, diverted int64, isLost bool) {
+	isOutdated := now.Sub(h.LastFailure) >= outcome.FaultMemory
 	if isLost { // probes can be rare
 		isOutdated = now.Sub(h.lastCall) >= lostColorMemory
 	}
 	if isOutdated {
 		*h = colorHealth{}
 	}
-	if h.add(now, calls); h.score <= 0 {
+	if h.Add(now, calls); h.Score <= 0 {
 		*h = colorHealth{}
 		return
 	}
 	if calls.Ended+diverted > 0 {
 		h.lastCall = now
 	}
-	if h.failingSince.IsZero() && h.isAtLimit() {
+	if h.failingSince.IsZero() && h.IsAtLimit() {
 		h.failingSince, h.probeAt = now, now
 	}
 	h.hasFailedInLoss = h.hasFailedInLoss || isLost && h.isFailing() && now.Sub(h.failingSince) <= maxLossDelay
@@ -87,17 +101,19 @@ func (h *colorHealth) isFailing() bool { return !h.failingSince.IsZero() }
 
 // isKnownToFail reports whether recent calls prove the fault.
 func (h *colorHealth) isKnownToFail(now time.Time) bool {
-	return h.isFailing() && now.Sub(h.lastFailure) < faultMemory
+	return h.isFailing() && now.Sub(h.LastFailure) < outcome.FaultMemory
 }
 
 // needsRetest reports whether a failing colour should get a call of the lost one, because it may work again. Without a
 // share it would get none. The call would fail anyway, so there is no backoff.
-func (h *colorHealth) needsRetest(now time.Time) bool { return now.Sub(h.lastFailure) >= probeInterval }
+func (h *colorHealth) needsRetest(now time.Time) bool {
+	return now.Sub(h.LastFailure) >= outcome.ProbeInterval
+}
 
 // takeProbe reports whether the next call is a probe. Each probe risks the request of a user, so the interval doubles
 // while they fail. A probe that has succeeded is followed by another one at once.
-func (h *colorHealth) takeProbe(now time.Time, calls Counts) bool {
-	interval := min(max(h.probeAt.Sub(h.failingSince), probeInterval), maxProbeInterval)
+func (h *colorHealth) takeProbe(now time.Time, calls outcome.Counts) bool {
+	interval := min(max(h.probeAt.Sub(h.failingSince), outcome.ProbeInterval), maxProbeInterval)
 	isDue := now.Sub(h.probeAt) >= interval && h.divertedSinceProbe >= callsPerProbe-1
 	if !isDue && (calls.Ended == 0 || calls.Failed > 0) {
 		return false
@@ -106,18 +122,18 @@ func (h *colorHealth) takeProbe(now time.Time, calls Counts) bool {
 	return true
 }
 
-func (l *LostColors) all() map[string]*calledService {
-	if all := l.services.Load(); all != nil {
+func (b *Breaker) all() map[string]*calledService {
+	if all := b.services.Load(); all != nil {
 		return *all
 	}
 	return nil
 }
 
 // Count counts one attempt of a call. It allocates only for the first failure of a service.
-func (l *LostColors) Count(service string, color Color, hasFailed bool) {
-	switch s := l.all()[service]; {
+func (b *Breaker) Count(service string, color outcome.Color, hasFailed bool) {
+	switch s := b.all()[service]; {
 	case hasFailed && s == nil:
-		l.addService(service)[color].failed.Add(1)
+		b.addService(service)[color].failed.Add(1)
 	case hasFailed:
 		s[color].failed.Add(1)
 	case s != nil:
@@ -125,52 +141,52 @@ func (l *LostColors) Count(service string, color Color, hasFailed bool) {
 	}
 }
 
-func (l *LostColors) addService(service string) *calledService {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if s := l.all()[service]; s != nil {
+func (b *Breaker) addService(service string) *calledService {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if s := b.all()[service]; s != nil {
 		return s
 	}
 	s := &calledService{}
 	all := map[string]*calledService{strings.Clone(service): s}
-	maps.Copy(all, l.all())
-	l.services.Store(&all)
+	maps.Copy(all, b.all())
+	b.services.Store(&all)
 	return s
 }
 
 // Set replaces the lost colours of one list of instances. It keeps the slice. list is any comparable key.
-func (l *LostColors) Set(list any, lost []LostColor) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
+func (b *Breaker) Set(list any, lost []Loss) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
 	if len(lost) == 0 {
-		delete(l.lostByList, list)
+		delete(b.lostByList, list)
 		return
 	}
-	if l.lostByList == nil {
-		l.lostByList = map[any][]LostColor{}
+	if b.lostByList == nil {
+		b.lostByList = map[any][]Loss{}
 	}
-	l.lostByList[list] = lost
+	b.lostByList[list] = lost
 }
 
 // Update adds the new calls to the scores, and decides which colours the caller avoids. Call it at least once a second.
-func (l *LostColors) Update(now time.Time) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if now.Sub(l.updatedAt) < minUpdateInterval {
+func (b *Breaker) Update(now time.Time) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if now.Sub(b.updatedAt) < minUpdateInterval {
 		return
 	}
-	l.updatedAt = now
-	for name, s := range l.all() {
-		var calls [colorCount]Counts
+	b.updatedAt = now
+	for name, s := range b.all() {
+		var calls [colorCount]outcome.Counts
 		var hasAlternative [colorCount]bool
-		for color := Color(1); color < colorCount; color++ {
+		for color := outcome.Color(1); color < colorCount; color++ {
 			c, isLost := &s[color], false
 			failed := c.failed.Swap(0)
-			calls[color] = Counts{Ended: failed + c.succeeded.Swap(0), Failed: failed}
-			isLost, hasAlternative[color] = l.findLoss(name, color)
+			calls[color] = outcome.Counts{Ended: failed + c.succeeded.Swap(0), Failed: failed}
+			isLost, hasAlternative[color] = b.findLoss(name, color)
 			c.health.observe(now, calls[color], c.diverted.Swap(0), isLost)
 		}
-		for color := Color(1); color < colorCount; color++ {
+		for color := outcome.Color(1); color < colorCount; color++ {
 			c, other := &s[color], &s[colorCount-color]
 			shouldLeave := hasAlternative[color] && c.health.hasFailedInLoss
 			isAvoided := shouldLeave && !other.health.isKnownToFail(now)
@@ -184,9 +200,9 @@ func (l *LostColors) Update(now time.Time) {
 	}
 }
 
-// findLoss reports whether any list has lost the colour of one of the services. The caller must hold l.mu.
-func (l *LostColors) findLoss(services string, color Color) (isLost, hasAlternative bool) {
-	for _, list := range l.lostByList {
+// findLoss reports whether any list has lost the colour of one of the services. The caller must hold b.mu.
+func (b *Breaker) findLoss(services string, color outcome.Color) (isLost, hasAlternative bool) {
+	for _, list := range b.lostByList {
 		for _, lost := range list {
 			if lost.Color == color && containsService(services, lost.Service) {
 				isLost, hasAlternative = true, hasAlternative || lost.HasAlternative
@@ -206,10 +222,10 @@ func containsService(services, service string) bool {
 }
 
 // State reports whether nearly all calls to a colour of one service fail, and whether the caller avoids it for that.
-func (l *LostColors) State(service string, color Color) (isFailing, isAvoided bool) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	for name, s := range l.all() {
+func (b *Breaker) State(service string, color outcome.Color) (isFailing, isAvoided bool) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	for name, s := range b.all() {
 		if containsService(name, service) {
 			isFailing, isAvoided = isFailing || s[color].health.isFailing(), isAvoided || s[color].isAvoided.Load()
 		}
@@ -220,8 +236,8 @@ func (l *LostColors) State(service string, color Color) (isFailing, isAvoided bo
 // Admit reports whether an attempt may go to a colour. If the caller avoids the colour, Admit lets only probes pass,
 // and counts each other attempt as diverted. While both colours fail, it diverts a few attempts to test the other one.
 // It does not allocate.
-func (l *LostColors) Admit(service string, color Color) (isAdmitted, isProbe bool) {
-	s := l.all()[service]
+func (b *Breaker) Admit(service string, color outcome.Color) (isAdmitted, isProbe bool) {
+	s := b.all()[service]
 	if s == nil {
 		return true, false
 	}

@@ -1,11 +1,13 @@
-package outcome
+package lostcolor
 
 import (
 	"testing"
 	"time"
+
+	"github.com/bluegreen-go/bluegreen/internal/report/outcome"
 )
 
-const lostColor, otherColor Color = 2, 1
+const lostColor, otherColor outcome.Color = 2, 1
 
 // lostColorCase is a caller whose calls are all decided for one colour. Times are in seconds.
 type lostColorCase struct {
@@ -24,11 +26,11 @@ func between(from, to int) func(int, int) bool {
 
 // percentOnColor runs the calls of 2,000 seconds.
 func (c lostColorCase) percentOnColor() float64 {
-	var l LostColors
+	var l Breaker
 	start, onColor, all, call := time.Unix(1_800_000_000, 0), 0, 0, 0
 	for second := range 2000 {
 		if second == c.lostAt {
-			l.Set("list", []LostColor{{"order", lostColor, !c.isOtherDisabled}})
+			l.Set("list", []Loss{{"order", lostColor, !c.isOtherDisabled}})
 		}
 		count := 10
 		if c.callInterval > 0 {
@@ -79,9 +81,9 @@ func TestLostColourGetsCallsOnlyWhileItServesThem(t *testing.T) {
 }
 
 func TestAvoidedColourOfSeveralServices(t *testing.T) {
-	var l LostColors
+	var l Breaker
 	now := time.Unix(1_800_000_000, 0)
-	l.Set("list", []LostColor{{"stock", lostColor, true}})
+	l.Set("list", []Loss{{"stock", lostColor, true}})
 	for range 10 {
 		l.Count("order,stock", lostColor, true)
 		now = now.Add(time.Second)
