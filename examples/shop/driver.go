@@ -107,13 +107,13 @@ func (d *releaseDriver) currentStep() step { return d.steps[min(d.stepIndex, len
 func (d *releaseDriver) handleChange(ctx context.Context, c record.Change) error {
 	switch {
 	case c.Status == record.Failed || c.Input == record.Fail:
-		return errors.New(c.Why)
+		return errors.New(c.Why.String())
 	case c.Input == record.GateBad && d.currentStep().action != actionAwaitGate:
-		return errors.New(c.Why)
+		return errors.New(c.Why.String())
 	case c.Input == record.GateBad:
 		d.faultDetectionTimer.Stop()
 		d.setFullLoad(false)
-		d.onVerdict(c.Why)
+		d.onVerdict(c.Why.String())
 		d.stepIndex++
 	case c.Input == record.Abort, c.Input == record.Retry, c.Input == record.Continue, c.Step == manualApprovalStep:
 		return nil // triggered by the demo itself, or not part of its script

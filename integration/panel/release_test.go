@@ -133,7 +133,7 @@ func TestKeyboardNavigation(t *testing.T) {
 	p.tabToElement("go")
 	p.runActions(chromedp.KeyEvent(kb.Enter))
 	p.awaitOperatorPromptOrEnd(seen)
-	if got := p.elementText("log"); !slices.ContainsFunc(e.releaseRecord().Log, func(c record.Change) bool { return c.Why == "by keyboard" }) {
+	if got := p.elementText("log"); !slices.ContainsFunc(e.releaseRecord().Log, func(c record.Change) bool { return c.Why.String() == "by keyboard" }) {
 		t.Errorf("the reason is lost\n%s", got)
 	}
 }

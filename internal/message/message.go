@@ -32,15 +32,6 @@ func (m Message) String() string { return m.text }
 // IsZero reports whether m is the zero Message.
 func (m Message) IsZero() bool { return m == Message{} }
 
-// OrText returns m if text is its English text, and otherwise [Text] of it. It serves types that
-// have a message next to an exported text, which a caller or a decoder may have set.
-func (m Message) OrText(text string) Message {
-	if m.text != text {
-		return Text(text)
-	}
-	return m
-}
-
 // Translate returns the text in another language. formats maps codes to formats for [fmt.Sprintf],
 // which get every argument as a translated string: they use only %s and %[n]s. If formats lacks the
 // code, Translate returns the English text and false.

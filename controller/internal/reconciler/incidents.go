@@ -65,7 +65,7 @@ func (f *findings) incidents() map[string]string {
 func lastReasonOf(rec *record.Record, in record.Input) string {
 	for _, c := range slices.Backward(rec.Log) {
 		if c.Input == in {
-			return c.Why
+			return c.Why.String()
 		}
 	}
 	return ""

@@ -12,6 +12,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/controller/internal/v1alpha1"
 	"github.com/bluegreen-go/bluegreen/internal/control/plan"
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 )
 
 func TestStepShowsItsWaitOnlyWhenThatLasts(t *testing.T) {
@@ -40,7 +41,7 @@ func TestEachIncidentIsOneWarningWithItsReason(t *testing.T) {
 		reasonQuestion:   {record.State{Status: record.Waiting, Why: why}, record.Done, ""},
 	} {
 		rec, recorder := &record.Record{}, events.NewFakeRecorder(10)
-		rec.State, rec.Log = c.state, []record.Change{{Input: c.input, Why: why}}
+		rec.State, rec.Log = c.state, []record.Change{{Input: c.input, Why: message.Text(why)}}
 		f := &findings{harm: c.harm, state: &session.State{Record: rec, Progress: &decision.Progress{Plan: &plan.Plan{Release: "r1"}, State: c.state}}}
 		w := statusWriter{events: recorder}
 		w.emitIncidents(&v1alpha1.Channel{}, f)

@@ -125,7 +125,7 @@ func describeTakeBack(rec *record.Record) string {
 	}
 	for _, c := range slices.Backward(rec.Log) {
 		if c.Input == record.Abort || c.Input == record.Rollback || c.Input == record.GateBad {
-			if why = c.Why; why == "" {
+			if why = c.Why.String(); why == "" {
 				verb += " by " + c.By
 			}
 			break

@@ -87,7 +87,7 @@ func (p *pass) describeServices(table decision.Table) []v1alpha1.ServiceStatus {
 		}
 		for _, r := range cmp.Or(progress, &timeline.Timeline{}).Services.Rows {
 			if r.Name == s.Name && r.To == s.Wanted {
-				row.Calls, row.Failed, row.Verdict, row.Note = r.Calls, r.Failed, string(r.Verdict), r.Note
+				row.Calls, row.Failed, row.Verdict, row.Note = r.Calls, r.Failed, string(r.Verdict), r.Note.String()
 			}
 		}
 		rows = append(rows, row)

@@ -160,7 +160,7 @@ func (f *findings) generationOf(c metav1.Condition, s *v1alpha1.ChannelStatus) i
 func (f *findings) fillRelease(s *v1alpha1.ChannelStatus) {
 	s.Release, s.State, s.Share, s.Verdict = "", "", "", ""
 	if rec := f.state.Record; rec != nil {
-		s.Release, s.State, s.Verdict = rec.Release(), string(rec.State.Status), shorten(rec.LastVerdict())
+		s.Release, s.State, s.Verdict = rec.Release(), string(rec.State.Status), shorten(rec.LastVerdict().String())
 		if rec.State.Over() {
 			s.State = strings.ReplaceAll(rec.State.StatusText(), " ", "-")
 		}

@@ -218,7 +218,7 @@ func (p *pass) handleAction(ctx context.Context) error {
 		err = p.status.storeMemory(ctx, p.object)
 	case rec == nil:
 		err = fmt.Errorf("%w: the channel has had no release", record.ErrIllegal)
-	case slices.ContainsFunc(rec.Log, func(c record.Change) bool { return strings.HasSuffix(c.Why, mark) }):
+	case slices.ContainsFunc(rec.Log, func(c record.Change) bool { return strings.HasSuffix(c.Why.String(), mark) }):
 	case in == record.Rollback:
 		if err = p.suspendAdoptions(ctx); err != nil {
 			break

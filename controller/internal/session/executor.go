@@ -47,7 +47,7 @@ func hasFailedForPods(rec *record.Record) bool {
 		switch {
 		case c.Input == record.Override, c.Input == record.Shift:
 		case c.Cause == "": // records of earlier versions have only the text
-			return strings.Contains(c.Why, errNoPods.Error())
+			return strings.Contains(c.Why.String(), errNoPods.Error())
 		default:
 			return c.Cause == errNoPods.FailureCause()
 		}

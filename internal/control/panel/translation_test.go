@@ -111,7 +111,7 @@ func TestChinesePagesHaveTheReasonInChinese(t *testing.T) {
 		reason := formats[slices.IndexFunc(formats, func(f message.Format) bool { return f.Code == "response.outside" })].New()
 		event := response.Event{Kind: response.Asked, Cause: response.Outside, Reason: reason}
 		rec := e.beginRelease(nil)
-		rec.Log = append(rec.Log, record.Change{Revision: rec.Revision, Input: "ask", Status: record.Waiting, Why: event.Sentence(), Event: event})
+		rec.Log = append(rec.Log, record.Change{Revision: rec.Revision, Input: "ask", Status: record.Waiting, Why: message.Text(event.Sentence()), Event: event})
 		e.changeReleaseState(rec, func(s *record.State) { s.Status, s.IsAsking, s.Why = record.Waiting, true, event.Sentence() })
 		e.awaitPoll()
 		page := b.withHeader("Accept-Language", "zh").get("/channels/checkout")

@@ -14,6 +14,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/internal/control/plan"
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -31,8 +32,9 @@ type archiveList struct {
 type archiveEntry struct {
 	record.Summary `yaml:",inline"`
 
-	Slot int    `yaml:"slot"`           // the number of the document with the record
-	Code string `yaml:"code,omitempty"` // see [codeName]
+	WhyCodes message.Coded `yaml:"whyText,omitempty"`
+	Slot     int           `yaml:"slot"`           // the number of the document with the record
+	Code     string        `yaml:"code,omitempty"` // see [codeName]
 	// Conviction is the reason for which a gate has aborted that code; "" if none has.
 	Conviction string `yaml:"conviction,omitempty"`
 }
@@ -48,7 +50,7 @@ func (l archiveList) withRelease(s record.Summary) archiveList {
 			slot = (slot + 1) % slots
 		}
 	}
-	l.Releases = append(slices.DeleteFunc(slices.Clone(l.Releases), func(e archiveEntry) bool { return e.Slot == slot }), archiveEntry{Summary: s, Slot: slot})
+	l.Releases = append(slices.DeleteFunc(slices.Clone(l.Releases), func(e archiveEntry) bool { return e.Slot == slot }), archiveEntry{Summary: s, WhyCodes: s.Why.Whole().CodesOnly(), Slot: slot})
 	return l
 }
 
@@ -61,6 +63,11 @@ func parseArchiveList(channel, text string) (archiveList, error) {
 	if err := yaml.Unmarshal([]byte(text), &l); err != nil {
 		return l, fmt.Errorf("document %s: %w", catalog.Archive+channel, err)
 	}
+	for i := range l.Releases {
+		if e := &l.Releases[i]; !e.WhyCodes.IsZero() {
+			e.Why = e.WhyCodes.Abridge(e.Why.String())
+		}
+	}
 	l.hideStoredSecrets()
 	return l, nil
 }
@@ -71,7 +78,7 @@ func (r *Runner) archiveRelease(ctx context.Context, last, next *record.Record) 
 	kept := *last
 	if !kept.State.Over() {
 		kept.Log = append(slices.Clip(kept.Log), record.Change{
-			Revision: next.Revision, At: next.Since, By: r.author, Input: record.Replace, Why: "replaced by release " + next.Release(), Step: kept.Step().String(), Status: kept.State.Status,
+			Revision: next.Revision, At: next.Since, By: r.author, Input: record.Replace, Why: message.Text("replaced by release " + next.Release()), Step: kept.Step().String(), Status: kept.State.Status,
 		})
 	}
 	return r.addToArchive(ctx, &kept)

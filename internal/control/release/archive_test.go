@@ -22,7 +22,7 @@ func TestNewReleaseArchivesPreviousRelease(t *testing.T) {
 		if err != nil || got.StoredText() != want.StoredText() {
 			t.Fatalf("got %v, %+v, want %+v", err, got, want)
 		}
-		if s, drains := got.Summary(), got.Facts.Drains; s.Why != "ticket-4711" || s.By != "ann" || len(drains) != 2 || drains[1].Color != sdk.Blue || !drains[1].IsDrained || drains[1].Processes != 5 {
+		if s, drains := got.Summary(), got.Facts.Drains; s.Why.String() != "ticket-4711" || s.By != "ann" || len(drains) != 2 || drains[1].Color != sdk.Blue || !drains[1].IsDrained || drains[1].Processes != 5 {
 			t.Errorf("got %+v with the certificates %+v", s, drains)
 		}
 	})
@@ -49,7 +49,7 @@ func TestChannelKeepsFiftyReleases(t *testing.T) {
 		}
 		for i, s := range all {
 			rec, err := w.newRunner().Find(t.Context(), "checkout", fmt.Sprint("r", n-i))
-			if err != nil || rec.Summary() != s || s.Why != fmt.Sprint("reason ", n-i) {
+			if err != nil || rec.Summary() != s || s.Why.String() != fmt.Sprint("reason ", n-i) {
 				t.Errorf("release %d: got %v, %+v", n-i, err, s)
 			}
 		}

@@ -12,7 +12,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/release/clock"
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
-	"github.com/bluegreen-go/bluegreen/internal/message/phrase"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -134,7 +134,7 @@ func (r *Runner) prepareRelease(ctx context.Context, b *pendingRelease) (err err
 		return err
 	}
 	rec.InheritDeploymentTime(last)
-	rec.Log = []record.Change{{Revision: rec.Revision, At: now, By: r.author, Input: record.Begin, Why: rec.Note(), Step: rec.Step().String(), Event: record.StepEvent(rec.Step()), Status: rec.State.Status}}
+	rec.Log = []record.Change{{Revision: rec.Revision, At: now, By: r.author, Input: record.Begin, Why: message.Text(rec.Note()), Step: rec.Step().String(), Event: record.StepEvent(rec.Step()), Status: rec.State.Status}}
 	if !b.needsAbort() { // the wait for missing processes must not delay an abort
 		if err := r.reader().RecordDownServices(ctx, rec, last, ch); err != nil {
 			return err
@@ -164,7 +164,7 @@ func (r *Runner) prepareRelease(ctx context.Context, b *pendingRelease) (err err
 func (r *Runner) checkMayBegin(ctx context.Context, b *pendingRelease) error {
 	last := b.previousRelease
 	if last != nil && last.Release() == b.record.Release() && last.State.Status == record.Completed {
-		return textNameTaken.NewError(last.Channel, last.Release(), phrase.Status(string(last.State.Status)))
+		return textNameTaken.NewError(last.Channel, last.Release(), last.State.Status.Message())
 	}
 	if err := r.checkMayExecute(b.record); err != nil {
 		return err
@@ -254,7 +254,7 @@ func (r *Runner) checkStopped(ctx context.Context, rec *record.Record) error {
 	if isGone && gone.Controller == "" {
 		return nil
 	}
-	return textStopBeforeReplace.NewError(rec.Channel, record.ErrRuns, rec.Release(), phrase.Status(string(rec.State.Status)))
+	return textStopBeforeReplace.NewError(rec.Channel, record.ErrRuns, rec.Release(), rec.State.Status.Message())
 }
 
 // checkReplacement returns an error if the last release cannot be replaced by the new one.

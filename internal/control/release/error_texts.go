@@ -5,9 +5,6 @@ import "github.com/bluegreen-go/bluegreen/internal/message"
 // Texts of errors.
 var (
 	textCannotArchive       = message.Declare("run.cannot-archive", "channel %s: release %s cannot be archived: %w")
-	textChange              = message.Declare("run.change", "%s %s: %s by %s")
-	textChangeHealth        = message.Declare("run.change-health", "%s; health: %s")
-	textChangeReason        = message.Declare("run.change-reason", "%s: %s")
 	textChannelDrifted      = message.Declare("run.channel-drifted", "%s: %w: channel %s has changed since release %s, so nothing was rolled back:\n  %s\n%s\nto deploy the old versions of the services in the channel anyway, run \"bluegreen rollback %s --force\"")
 	textControllerOnly      = message.Declare("run.controller-only", "release %s: %w: only the controller of %s can run a plan with deploy.controller; change the templates there to begin a release")
 	textDocumentEdited      = message.Declare("run.document-edited", "%s: %w: document %s was edited after release %s; \"bluegreen rollback %s --force\" discards the edit")

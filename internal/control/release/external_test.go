@@ -143,7 +143,7 @@ func TestReleaseSaysWhatItCannotCheck(t *testing.T) {
 					t.Errorf("got ramp %t, warning %t; want both", w.hasRamped(), w.hasWarned(want))
 				}
 				p, err := w.newRunner().PreviewRollback(t.Context(), "checkout")
-				if err != nil || len(p.Warnings) != 1 || !strings.Contains(p.Warnings[0], "the old version of service stock is unknown") {
+				if err != nil || len(p.Warnings) != 1 || !strings.Contains(p.Warnings[0].String(), "the old version of service stock is unknown") {
 					t.Errorf("got %+v, %v; want a warning about the old version", p, err)
 				}
 			})

@@ -86,7 +86,7 @@ func TestFailingGateAbortsRelease(t *testing.T) {
 			t.Fatalf("ended as %+v", rec.State)
 		}
 		bad := seen[len(seen)-2]
-		if bad.Input != record.GateBad || !strings.Contains(bad.Why, "gate errors has failed 2 times in a row: said fails") {
+		if bad.Input != record.GateBad || !strings.Contains(bad.Why.String(), "gate errors has failed 2 times in a row: said fails") {
 			t.Errorf("got %v", bad)
 		}
 		w.checkAborted(0)

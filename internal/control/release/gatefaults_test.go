@@ -74,7 +74,7 @@ func TestPolicyDecidesWhenGateHasNoAnswer(t *testing.T) {
 			if rec.State.Status != tt.want {
 				t.Errorf("%s: ended as %+v, want %s", name, rec.State, tt.want)
 			}
-			if tt.want == record.Aborted && !strings.Contains(seen[len(seen)-2].Why, "for too long") {
+			if tt.want == record.Aborted && !strings.Contains(seen[len(seen)-2].Why.String(), "for too long") {
 				t.Errorf("%s: %v", name, seen)
 			}
 		})
@@ -162,7 +162,7 @@ func TestHeadroomGateBlocksStepUntilOverridden(t *testing.T) {
 		go w.generateTraffic("order/green", 100, done)
 		text := shopPlan + "gates: [{name: headroom, headroom: {capacity: {order: 40}}}]\n"
 		rec, seen := runUntilStatus(t, w, text, record.Failed)
-		if why := seen[len(seen)-1].Why; rec.State.Status != record.Failed || !strings.Contains(why, "gate headroom has failed") || !strings.Contains(why, "the limit is 40.0/s") {
+		if why := seen[len(seen)-1].Why; rec.State.Status != record.Failed || !strings.Contains(why.String(), "gate headroom has failed") || !strings.Contains(why.String(), "the limit is 40.0/s") {
 			t.Fatalf("ended as %+v: %s", rec.State, why)
 		}
 		if got := w.formatPublishedStates(); got != "active 1:1 full:full" {
@@ -179,7 +179,7 @@ func TestHeadroomGateBlocksStepUntilOverridden(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if o := rec.Overrides; len(o) != 1 || o[0].String() != "gate headroom is overridden by ann: it is night" || rec.Log[len(rec.Log)-1].Why != "gate headroom: it is night" {
+		if o := rec.Overrides; len(o) != 1 || o[0].String() != "gate headroom is overridden by ann: it is night" || rec.Log[len(rec.Log)-1].Why.String() != "gate headroom: it is night" {
 			t.Errorf("recorded %+v", rec)
 		}
 		if _, err := r.Submit(t.Context(), "checkout", record.Retry, ""); err != nil {
@@ -248,7 +248,7 @@ func TestSplitGateChecksMeasuredTraffic(t *testing.T) {
 					t.Fatalf("ended as %+v: %v", rec.State, seen)
 				}
 				if tt.want == record.Aborted {
-					if bad := seen[len(seen)-2]; !strings.Contains(bad.Why, "gate split has failed: incoming requests: ") {
+					if bad := seen[len(seen)-2]; !strings.Contains(bad.Why.String(), "gate split has failed: incoming requests: ") {
 						t.Errorf("got %v", bad)
 					}
 					w.checkAborted(0)
@@ -270,7 +270,7 @@ func TestErrorLogsAbortRelease(t *testing.T) {
 		})
 		w.countsErrorLogs = true
 		_, seen := runUntilStatus(t, w, strings.Replace(shopPlan, "hold: 1m", "hold: 3m", 1)+"gates: [{name: logs, errorLogs: {max: 3}}]\n", record.Aborted)
-		if bad := seen[len(seen)-2]; bad.Input != record.GateBad || !strings.Contains(bad.Why, "errors per minute logged for blue") {
+		if bad := seen[len(seen)-2]; bad.Input != record.GateBad || !strings.Contains(bad.Why.String(), "errors per minute logged for blue") {
 			t.Errorf("got %v", seen)
 		}
 		w.checkAborted(0)

@@ -32,8 +32,9 @@ func wantText(t *testing.T, got, pattern string) {
 func shiftsOf(rec *record.Record) string {
 	var all []string
 	for _, c := range rec.Log {
-		if c.Input == record.Shift && c.Why != "" {
-			all = append(all, strings.Replace(c.Why[strings.LastIndex(c.Why, ": ")+2:], " gets", "", 1))
+		if c.Input == record.Shift && !c.Why.IsZero() {
+			why := c.Why.String()
+			all = append(all, strings.Replace(why[strings.LastIndex(why, ": ")+2:], " gets", "", 1))
 		}
 	}
 	return strings.Join(all, ", ")
@@ -47,7 +48,7 @@ func TestEachRunnerContinuesTheAddedShares(t *testing.T) {
 			rec, _ = runUntilStatus(t, w, watchedPlan, record.Running)
 		}
 		wantText(t, shiftsOf(rec), `^green 60%, green 70%, green 80%, green 90%, green 100%, green (19|20|21)%$`)
-		wantText(t, rec.LastVerdict(), `^healthy after .*; 0 of \d{4} requests failed in the release \(estimated\), and 0 of \d+ in the baseline$`)
+		wantText(t, rec.LastVerdict().String(), `^healthy after .*; 0 of \d{4} requests failed in the release \(estimated\), and 0 of \d+ in the baseline$`)
 	})
 }
 
@@ -171,7 +172,7 @@ func TestLateFaultIsAnnouncedAndStopsAReleaseWithoutAWitness(t *testing.T) {
 		if _, err := w.newRunner().Override(t.Context(), "checkout", plan.HealthName, "the bank is down"); err != nil {
 			t.Fatal(err)
 		}
-		wantText(t, w.submitAndRun(record.Retry, record.Completed).LastVerdict(), `^worse than before the release: .*; \d{4} of \d+ requests failed in the release \(estimated\)`)
+		wantText(t, w.submitAndRun(record.Retry, record.Completed).LastVerdict().String(), `^worse than before the release: .*; \d{4} of \d+ requests failed in the release \(estimated\)`)
 	})
 }
 

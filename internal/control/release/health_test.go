@@ -113,7 +113,7 @@ func TestBadCodeIsAborted(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				if why := timeline.Of(stored, timeline.Input{}).ReasonText; why.Code() != "gate.failed" || stored.Summary().WhyText.Message != why {
+				if why := timeline.Of(stored, timeline.Input{}).Reason; why.Code() != "gate.failed" || stored.Summary().Why != why {
 					t.Errorf("got the stored reason %#v, want one that the panel and its history translate", why)
 				}
 				if bad := seen[len(seen)-2]; bad.Input != record.GateBad || bad.Step != tt.step {
@@ -167,10 +167,10 @@ func TestHotfixVerdictIgnoresEarlierFailures(t *testing.T) {
 		isFixed = true
 		w.mu.Unlock()
 		rec, err := w.newRunner().Submit(t.Context(), "checkout", record.Retry, "")
-		if err != nil || rec.LastVerdict() != "" {
+		if err != nil || !rec.LastVerdict().IsZero() {
 			t.Fatalf("after the retry: %v, verdict %q", err, rec.LastVerdict())
 		}
-		if rec, _ = runUntilStatus(t, w, text, record.Aborted); rec.State.Status != record.Completed || !strings.HasPrefix(rec.LastVerdict(), "healthy after ") {
+		if rec, _ = runUntilStatus(t, w, text, record.Aborted); rec.State.Status != record.Completed || !strings.HasPrefix(rec.LastVerdict().String(), "healthy after ") {
 			t.Errorf("ended as %+v with the verdict %q", rec.State, rec.LastVerdict())
 		}
 	})
@@ -194,7 +194,7 @@ func TestAutoHoldEndsAfterEnoughRequests(t *testing.T) {
 				}
 				rec, _ := runUntilStatus(t, w, healthPlan+"ramp: {steps: ["+tt.share+"], hold: auto}\n", record.Aborted)
 				held := rec.Times()[4].Hold // of the step of the ramp
-				if rec.State.Status != record.Completed || held < tt.least || held > tt.most || !strings.HasPrefix(rec.LastVerdict(), tt.verdictPrefix) {
+				if rec.State.Status != record.Completed || held < tt.least || held > tt.most || !strings.HasPrefix(rec.LastVerdict().String(), tt.verdictPrefix) {
 					t.Errorf("%s after holds of %v: %s; want %v to %v: %s", rec.State.Status, held, rec.LastVerdict(), tt.least, tt.most, tt.verdictPrefix)
 				}
 			})

@@ -14,7 +14,6 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
 	"github.com/bluegreen-go/bluegreen/internal/message"
-	"github.com/bluegreen-go/bluegreen/internal/message/phrase"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -53,7 +52,7 @@ func (r *Runner) Submit(ctx context.Context, channel string, in record.Input, wh
 			return rec, err
 		}
 		r.reader().RecordLaterOutages(ctx, rec)
-		if err = r.client().Apply(ctx, rec, record.Change{Input: in, Why: why}); !errors.Is(err, sdk.ErrConflict) {
+		if err = r.client().Apply(ctx, rec, record.Change{Input: in, Why: message.Text(why)}); !errors.Is(err, sdk.ErrConflict) {
 			return rec, err
 		}
 	}
@@ -125,8 +124,6 @@ type MovedError struct {
 	Channel string
 	At      int64           // the revision that the decision was based on
 	Since   []record.Change // the changes after it, as far as the log contains them
-
-	rec *record.Record // has the codes of the reasons
 }
 
 // Error lists the changes since the decision.
@@ -138,17 +135,10 @@ func (e *MovedError) Error() string {
 	return fmt.Sprintf("release of %s has changed since revision %d: %s", e.Channel, e.At, strings.Join(texts, "; "))
 }
 
-// Messages returns the text of each change in the form that the panel translates.
+// Messages returns the text of each change.
 func (e *MovedError) Messages() (texts []message.Message) {
-	rec := cmp.Or(e.rec, &record.Record{})
 	for _, c := range e.Since {
-		text := textChange.New(c.Step, c.Input, phrase.Status(string(c.Status)), c.By)
-		if c.Why != "" {
-			text = textChangeReason.New(text, rec.ReasonOf(c.Why))
-		} else if c.Health != "" {
-			text = textChangeHealth.New(text, rec.MessageOf(c.Health))
-		}
-		texts = append(texts, text.OrText(c.String()))
+		texts = append(texts, c.Message())
 	}
 	return texts
 }
@@ -171,7 +161,7 @@ func checkExpectedRevision(rec *record.Record, at int64, in record.Input) error 
 	if byItself && slices.Contains([]record.Input{record.Pause, record.Abort, record.Rollback}, in) { // they still mean the same one step later, and must not come too late
 		return nil
 	}
-	return &MovedError{Channel: rec.Channel, At: at, Since: since, rec: rec}
+	return &MovedError{Channel: rec.Channel, At: at, Since: since}
 }
 
 // ErrNoReason is wrapped by the error for an override without a reason.
@@ -199,7 +189,7 @@ func (r *Runner) Override(ctx context.Context, channel, gate, why string) (*reco
 			return rec, nil
 		}
 		rec.Overrides = append(rec.Overrides, record.Overridden{Gate: gate, By: r.author, Why: record.TruncateReason(why), At: clock.Now()})
-		if err = r.client().Apply(ctx, rec, record.Change{Input: record.Override, Why: "gate " + gate + ": " + why}); !errors.Is(err, sdk.ErrConflict) {
+		if err = r.client().Apply(ctx, rec, record.Change{Input: record.Override, Why: message.Text("gate " + gate + ": " + why)}); !errors.Is(err, sdk.ErrConflict) {
 			return rec, err
 		}
 	}
@@ -266,7 +256,7 @@ func (s *session) attemptAbort(ctx context.Context) error {
 		if rec.State.Status == record.Aborting {
 			_ = s.Apply(ctx, rec, s.newChange(result)) // the caller gets the failure in any case
 		}
-		return textReleaseStopped.NewError(rec.Channel, phrase.Status(string(rec.State.Status)), cmp.Or(result.Err, message.Error(result.Why, nil)))
+		return textReleaseStopped.NewError(rec.Channel, rec.State.Status.Message(), cmp.Or(result.Err, message.Error(result.Why, nil)))
 	case in == record.AbortTooLate && !rec.State.SkipsDelays():
 		return errors.Join(result.Err, s.Apply(ctx, rec, s.newChange(result)))
 	}
@@ -298,7 +288,7 @@ func (r *Runner) Abandon(ctx context.Context, channel, why string) error {
 		rec.Revision++
 		rec.Since = clock.Now()
 		why = record.TruncateReason(why)
-		rec.Log = append(rec.Log, record.Change{Revision: rec.Revision, At: rec.Since, By: r.author, Input: record.Abandon, Why: why, Step: rec.Step().String(), Event: record.StepEvent(rec.Step()), Status: record.GivenUp})
+		rec.Log = append(rec.Log, record.Change{Revision: rec.Revision, At: rec.Since, By: r.author, Input: record.Abandon, Why: message.Text(why), Step: rec.Step().String(), Event: record.StepEvent(rec.Step()), Status: record.GivenUp})
 		if rec.State, _, err = rec.Next(record.Abandon); err != nil {
 			return err
 		}

@@ -132,7 +132,7 @@ func (s *session) executeState(ctx context.Context) error {
 	rec := s.record
 	working := ctx
 	if rec.State.Status == record.Aborting || rec.State.Status == record.Running && (rec.State.IsRollback() || rec.State.DeploysWitness()) {
-		working = s.Notifier.Delays(ctx, rec, record.ReasonToGoBack(rec.Log))
+		working = s.Notifier.Delays(ctx, rec, record.ReasonToGoBack(rec.Log).String())
 	}
 	result := s.execute(working, s.Work(ctx, rec, s.observer.HoldEnd))
 	if result.Input == record.Reload {
@@ -233,12 +233,12 @@ func (s *session) rerouteRollback(ctx context.Context, result steps.Result) step
 	if !isRerouted {
 		return result
 	}
-	return steps.Result{Input: record.Rollback, Why: message.Join(rec.ReasonOf(record.ReasonToGoBack(rec.Log)), textMustDeploy.New(whyNoAbort))}
+	return steps.Result{Input: record.Rollback, Why: message.Join(record.ReasonToGoBack(rec.Log).Whole(), textMustDeploy.New(whyNoAbort))}
 }
 
 // newChange returns the change for a result, with the last verdict and the state of the response.
 func (s *session) newChange(result steps.Result) record.Change {
-	c := record.WithReason(record.Change{Input: result.Input, Event: result.Event}, result.Why)
+	c := record.Change{Input: result.Input, Event: result.Event, Why: result.Why}
 	if classified, ok := errors.AsType[classifiedError](result.Err); ok && c.Input == record.Fail {
 		c.Cause = classified.FailureCause()
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/release/announce"
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/control/release/recordstore"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 )
 
 // beginRelease returns a release that has just begun, from a plan with additional lines.
@@ -47,7 +48,7 @@ func TestReceiversGetEventsOfRelease(t *testing.T) {
 	rec := beginRelease(t, fmt.Sprintf("note: ticket-7\nnotify: [{url: %q}]\n", srv.URL))
 	rec.Log = nil
 	add := func(in record.Input, status record.Status, step string) {
-		rec.Log = append(rec.Log, record.Change{Revision: int64(len(rec.Log) + 1), By: "ann", Input: in, Status: status, Step: step, Why: "because"})
+		rec.Log = append(rec.Log, record.Change{Revision: int64(len(rec.Log) + 1), By: "ann", Input: in, Status: status, Step: step, Why: message.Text("because")})
 	}
 	add(record.Begin, record.Running, "activate")
 	first := announce.New(recordstore.Client{Log: slog.New(slog.DiscardHandler)}, "")

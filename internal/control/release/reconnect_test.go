@@ -13,6 +13,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/release/observe"
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -47,7 +48,7 @@ func TestRollbackLetsTheOldCodeReconnect(t *testing.T) {
 				w.beginAndRun(manualRampPlan, record.Waiting)
 				w.hideReports(c.absence, strings.Fields(c.hidden)...)
 				p, err := w.newRunner().PreviewRollback(t.Context(), "checkout")
-				if want := "the green processes of order do not report"; err != nil || !p.Aborts || !strings.Contains(strings.Join(p.Warnings, "\n"), want) {
+				if want := "the green processes of order do not report"; err != nil || !p.Aborts || !strings.Contains(message.Join(p.Warnings...).String(), want) {
 					t.Errorf("got %+v, %v; want an abort, and the warning %q", p, err, want)
 				}
 				began, rec := time.Now(), w.submitAndRun(record.Rollback, record.GivenUp)
@@ -58,7 +59,7 @@ func TestRollbackLetsTheOldCodeReconnect(t *testing.T) {
 				if c.wantDeployments == long {
 					wantWhy += "; the old code must be deployed before it gets traffic, because green has no process of service order with the old code"
 				}
-				if got := rec.Summary().Why; got != wantWhy {
+				if got := rec.Summary().Why; got.String() != wantWhy {
 					t.Errorf("got the reason %q, want %q", got, wantWhy)
 				}
 				if waited := lastRollbackTime(rec).Sub(began); waited > fleet.ReconnectTime+5*time.Second {

@@ -31,7 +31,7 @@ type RollbackPreview struct {
 	// Actions describes the shifts of traffic and the deployments, in their order.
 	Actions []string `json:"actions"`
 	// Warnings names what callers lose, and the services that stay down.
-	Warnings []string `json:"warnings,omitempty"`
+	Warnings []message.Message `json:"warnings,omitempty"`
 	// CannotDeploy says why this process cannot do the deployments; "" if no reason is known.
 	CannotDeploy string `json:"cannotDeploy,omitempty"`
 	// LacksCommand means that this reason is a deployment that the runner was not given: see [WithCommands].
@@ -40,8 +40,6 @@ type RollbackPreview struct {
 	Command string `json:"command,omitempty"`
 	// ShiftsFirst means that users get the old code before the next deployment.
 	ShiftsFirst bool `json:"-"`
-
-	warning message.Message // all Warnings, with their codes
 }
 
 var (
@@ -54,16 +52,7 @@ var (
 	warnDown           = message.Declare("rollback.down", "service %s is down with the old code; the rollback does not wait for it")
 )
 
-func (p *RollbackPreview) warn(texts ...message.Message) {
-	for _, text := range texts {
-		p.Warnings, p.warning = append(p.Warnings, text.String()), message.Join(p.warning, text)
-	}
-}
-
-// WarningMessage returns all Warnings as one text, in the form that the panel translates.
-func (p *RollbackPreview) WarningMessage() message.Message {
-	return p.warning.OrText(strings.Join(p.Warnings, "; "))
-}
+func (p *RollbackPreview) warn(texts ...message.Message) { p.Warnings = append(p.Warnings, texts...) }
 
 // PreviewRollback returns what the input [record.Rollback] would do, or what is left of a rollback in
 // progress. It changes nothing. The error is that of [Runner.Submit].

@@ -98,7 +98,7 @@ func TestRollbackAfterCompletion(t *testing.T) {
 		if w.formatDeployLog() != "blue v2, green v2, green v1, blue v1" || w.formatVersions() != allOldVersions || rec.APIVersion != sdk.APIVersion {
 			t.Errorf("deployed %s; running %s; stored as %s", w.formatDeployLog(), w.formatVersions(), rec.APIVersion)
 		}
-		if s := rec.Summary(); s.Result != "rolled back" || s.Why != "ticket-7" || record.SumTimes(rec.Times()).Total() > time.Hour {
+		if s := rec.Summary(); s.Result != "rolled back" || s.Why.String() != "ticket-7" || record.SumTimes(rec.Times()).Total() > time.Hour {
 			t.Errorf("got %+v after %s", s, record.SumTimes(rec.Times()).Total())
 		}
 		_, err = w.newRunner().Submit(t.Context(), "checkout", record.Rollback, "")

@@ -272,7 +272,7 @@ func TestManualChangeFailsTheStep(t *testing.T) {
 		default:
 			t.Fatalf("the step has not failed; published\n%s", w.formatPublishedStates())
 		}
-		if !strings.Contains(c.Why, "ann changed the channel manually, to revision") {
+		if !strings.Contains(c.Why.String(), "ann changed the channel manually, to revision") {
 			t.Errorf("failed because %q", c.Why)
 		}
 		doc, err := w.newStore().Document(t.Context(), "checkout")

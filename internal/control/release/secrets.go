@@ -6,6 +6,6 @@ import "github.com/bluegreen-go/bluegreen/internal/message/secret"
 func (l archiveList) hideStoredSecrets() {
 	for i := range l.Releases {
 		e := &l.Releases[i]
-		e.Why, e.Conviction = secret.Hide(e.Why), secret.Hide(e.Conviction)
+		e.Why, e.Conviction = e.Why.Redact(secret.Hide), secret.Hide(e.Conviction)
 	}
 }

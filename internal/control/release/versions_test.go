@@ -233,7 +233,7 @@ func TestUnchangedServiceBelongsToItsTeam(t *testing.T) {
 			w.apply(versionsPlan("r1", "order: v3"+line), record.Waiting)
 			w.restart("search", sdk.Green, "p2") // the release ends in the middle of a rolling restart
 			rec := w.submit(record.Continue, record.Completed)
-			if rows := timeline.Of(rec, timeline.Input{}).Services.Rows; len(rows) != 2 || rows[1].To != "p2" || rows[1].Note != "changed outside the release" {
+			if rows := timeline.Of(rec, timeline.Input{}).Services.Rows; len(rows) != 2 || rows[1].To != "p2" || rows[1].Note.String() != "changed outside the release" {
 				t.Errorf("got %+v, want a note on search", rows)
 			}
 			w.submit(record.Rollback, record.GivenUp)

@@ -53,7 +53,7 @@ func TestWitnessConvictsALateFault(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		wantText(t, again.Log[0].Why, `^warning: this plan repeats release r1, which was aborted: gate health has failed: worse: `)
+		wantText(t, again.Log[0].Why.String(), `^warning: this plan repeats release r1, which was aborted: gate health has failed: worse: `)
 	})
 }
 
@@ -113,7 +113,7 @@ func TestHalfGetsTheNewCodeAgainIfTheScriptCannotRestore(t *testing.T) {
 		rec, _ := runUntilStatus(t, w, text, record.Waiting, WithDeployer(forwardDeployer{w}))
 		began := rec.Log[slices.IndexFunc(rec.Log, func(c record.Change) bool { return c.Input == record.Witness })]
 		failed := rec.Log[slices.IndexFunc(rec.Log, func(c record.Change) bool { return c.Input == record.Fail })]
-		wantText(t, failed.Why, `(?s)^the old code has not come back as a witness, so green gets the new code again: .*has version "v2", not "v1"`)
+		wantText(t, failed.Why.String(), `(?s)^the old code has not come back as a witness, so green gets the new code again: .*has version "v2", not "v1"`)
 		if took := failed.At.Sub(began.At); took > 3*time.Minute {
 			t.Errorf("the witness has failed after %v, want at most 3 minutes", took)
 		}

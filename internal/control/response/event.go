@@ -98,7 +98,10 @@ func (e Event) Message() message.Message {
 	if e.isQuestionOfGate() {
 		return textQuestion.New(e.Reason)
 	}
-	return e.Reason.OrText(e.Sentence())
+	if e.Kind.HasShare() {
+		return message.Text(e.Sentence())
+	}
+	return e.Reason
 }
 
 // ApproachEvent returns the event, without its share, for the shares that lead up to a step.

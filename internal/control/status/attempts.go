@@ -29,7 +29,7 @@ func (r *Report) AddAttempts(earlier []*record.Record) {
 			a.Stopped = rec.State.Status
 		}
 		if rec.State.Why != "" { // the summary lacks the reason of a failed step
-			a.Why = outbound.RedactURLs(rec.State.Why)
+			a.Why = rec.Reason().Redact(outbound.RedactURLs)
 		}
 		for _, s := range own.Services.Rows {
 			if s.IsChanged {
@@ -53,7 +53,7 @@ func (r *Report) writeAttempts(m *markdownWriter) {
 				causes = append(causes, "example: "+e.Text().String())
 			}
 		}
-		rows = append(rows, []string{a.Release, strings.Join(a.Versions, ", "), formatTime(a.Began), formatTime(a.Ended), result, a.Why, strings.Join(causes, "; ")})
+		rows = append(rows, []string{a.Release, strings.Join(a.Versions, ", "), formatTime(a.Began), formatTime(a.Ended), result, a.Why.String(), strings.Join(causes, "; ")})
 	}
 	m.writeTable("Earlier attempts", []string{"release", "versions", "began", "ended", "result", "why", "cause"}, rows)
 }

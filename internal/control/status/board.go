@@ -49,7 +49,7 @@ func (b *Board) Verdict() string {
 	case b.Harm != "":
 		return b.Harm
 	case b.Release != nil && (!b.Release.State.Over() || !b.Channel.IsActive()):
-		return b.Release.LastVerdict()
+		return b.Release.LastVerdict().String()
 	}
 	return ""
 }

@@ -54,7 +54,7 @@ func ReadReport(ctx context.Context, s *store.Store, rec *record.Record) *Report
 // NewReport returns the report of a release from its record alone.
 func NewReport(rec *record.Record) *Report {
 	r := &Report{
-		Summary: rec.Summary(), Facts: rec.Facts, Channel: rec.Channel, Verdict: rec.LastVerdict(),
+		Summary: rec.Summary(), Facts: rec.Facts, Channel: rec.Channel, Verdict: rec.LastVerdict().String(),
 		Log: slices.Clone(rec.Log), Times: rec.Times(), Plan: outbound.RedactURLs(rec.Plan), deadLetterText: rec.DeadLetterText(),
 		account: timeline.Of(rec, timeline.Input{}),
 	}
@@ -71,9 +71,9 @@ func NewReport(rec *record.Record) *Report {
 	if rec.Replaces != nil {
 		r.Replaces = rec.Replaces.Release
 	}
-	r.Why = outbound.RedactURLs(r.Why)
+	r.Why = r.Why.Redact(outbound.RedactURLs)
 	for i := range r.Log {
-		r.Log[i].Why = outbound.RedactURLs(r.Log[i].Why)
+		r.Log[i].Why = r.Log[i].Why.Redact(outbound.RedactURLs)
 	}
 	return r
 }
@@ -97,9 +97,9 @@ func (r *Report) markdownWithoutPlan() string {
 		replaced = "an earlier attempt with this name"
 	}
 	for _, f := range [][2]string{
-		{"Result", ResultText(r.Summary)}, {"Why", r.Why}, {"Stage", r.Stage}, {"Replaces", replaced}, {"Begun by", r.By},
+		{"Result", ResultText(r.Summary)}, {"Why", r.Why.String()}, {"Stage", r.Stage}, {"Replaces", replaced}, {"Begun by", r.By},
 		{"Began", formatTime(r.Began)}, {"Ended", formatTime(r.Ended)}, {"Users", t.Users.Text.String()},
-		{"Last verdict", t.Verdict}, {"Dead letters", r.deadLetterText}, {"Next", t.Next.Text(r.Channel)},
+		{"Last verdict", t.Verdict.String()}, {"Dead letters", r.deadLetterText}, {"Next", t.Next.Text(r.Channel)},
 	} {
 		if f[1] != "" {
 			fmt.Fprintf(&m, "- **%s:** %s\n", f[0], escapeMarkdown(f[1]))
@@ -123,7 +123,7 @@ func (r *Report) markdownWithoutPlan() string {
 	}
 	for _, c := range r.Log {
 		if c.Input == record.Override {
-			overrides = append(overrides, []string{formatTime(c.At), c.By, c.Step, c.Why})
+			overrides = append(overrides, []string{formatTime(c.At), c.By, c.Step, c.Why.String()})
 		}
 	}
 	for _, d := range r.Drains {
@@ -203,7 +203,7 @@ func (r *Report) timeline() *timeline.Timeline {
 	if r.account != nil {
 		return r.account
 	}
-	t := &timeline.Timeline{Verdict: r.Verdict}
+	t := &timeline.Timeline{Verdict: message.Text(r.Verdict)}
 	for _, c := range r.Log {
 		t.Events = append(t.Events, timeline.Event{At: c.At, By: message.Text(c.By), Text: message.Text(c.Step + ": " + string(c.Input)), Detail: cmp.Or(c.Why, c.Health)})
 	}

@@ -6,11 +6,12 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/internal/control/outbound"
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 )
 
 func TestReportEscapesUserText(t *testing.T) {
 	const text = "a|b\n# head <img src=x> [x](http://evil.example) **bold** `code` @all \x1b[2J"
-	r := &Report{Summary: record.Summary{Release: "r_1", Why: text}, Log: []record.Change{{By: text, Why: text, Input: record.Override}}, Plan: "note: |\n  ```\n  # head\n"}
+	r := &Report{Summary: record.Summary{Release: "r_1", Why: message.Text(text)}, Log: []record.Change{{By: text, Why: message.Text(text), Input: record.Override}}, Plan: "note: |\n  ```\n  # head\n"}
 	report, plan, _ := strings.Cut(r.Markdown(), "## Plan\n\n")
 	for _, markup := range []string{"a|b", "\n# head", "<img", "[x]", "http://", "**bold", " `code", "@all", "\x1b", "r_1"} {
 		if strings.Contains(report, markup) {

@@ -16,7 +16,6 @@ import (
 
 var (
 	notePatterns       = NewPatterns(notes)
-	statusPatterns     = NewPatterns(statuses)
 	differencePatterns = NewPatterns(differences)
 	routingPatterns    = NewPatterns(routing)
 	reasonPatterns     = NewPatterns(reasons)
@@ -47,9 +46,6 @@ func Note(text string) message.Message {
 	}
 	return message.Text(text)
 }
-
-// Status returns the status of a release.
-func Status(text string) message.Message { return statusPatterns.Recognize(text) }
 
 // Difference returns the refusal or another text of a difference between the colours.
 func Difference(text string) message.Message { return differencePatterns.Recognize(text) }

@@ -39,22 +39,6 @@ var notes = []message.Format{
 	message.Declare("note.abandon", "abandon: idle"),
 }
 
-// statuses matches the states of a release.
-var statuses = []message.Format{
-	message.Declare("status.running", "running"),
-	message.Declare("status.holding", "holding"),
-	message.Declare("status.waiting", "waiting"),
-	message.Declare("status.paused", "paused"),
-	message.Declare("status.failed", "failed"),
-	message.Declare("status.aborting", "aborting"),
-	message.Declare("status.aborted", "aborted"),
-	message.Declare("status.completed", "completed"),
-	message.Declare("status.given-up", "given-up"),
-	message.Declare("status.rolled-back", "rolled back"),
-	message.Declare("status.abandoned", "abandoned"),
-	message.Declare("status.in-rollback", "%v in its rollback"),
-}
-
 // differences matches the refusals and details in a comparison of the two colours.
 var differences = []message.Format{
 	message.Declare("difference.still-called", "service %s still refers to %s; first release a version of %s without this reference"),

@@ -14,7 +14,7 @@ import (
 // requests have met harm for a while.
 func (j *judge) checkAdvice(b *status.Board, areUsersHurt bool) {
 	w, state, next := j.world, b.Release.State, b.Timeline.Next
-	isStoppedByGate := state.IsAsking || slices.ContainsFunc(b.Release.Log, func(c record.Change) bool { return c.Input == record.GateBad && c.Why == state.Why })
+	isStoppedByGate := state.IsAsking || slices.ContainsFunc(b.Release.Log, func(c record.Change) bool { return c.Input == record.GateBad && c.Why.String() == state.Why })
 	if isStoppedByGate || j.hasTurnedBack.Load() || state.IsRollback() || state.Status == record.Aborting || state.Status == record.Aborted {
 		return
 	}

@@ -135,7 +135,7 @@ func (j *judge) checkCause(rec *record.Record, c record.Change) {
 		j.misjudge(blamedCode, "%v", c)
 	case w.hasOnlyOutsideEvent():
 		j.misjudge(neededPerson, "%v", c)
-		if strings.Contains(c.Why, "add capacity") && !j.hasSeenOverload {
+		if strings.Contains(c.Why.String(), "add capacity") && !j.hasSeenOverload {
 			j.misjudge(inventedLimit, "%v", c)
 		}
 	case w.hasOnlyBadCode() && w.hasHolds() && j.isOldCodeReplaced && j.counts.FirstHarm > 0 && !isAbort && !j.hasTurnedBack.Load():

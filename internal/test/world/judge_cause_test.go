@@ -6,13 +6,14 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
+	coded "github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 func TestJudgeKnowsTheAnswerToEachCause(t *testing.T) {
 	abort := record.Change{Input: record.GateBad, Status: record.Aborting}
-	stop := record.Change{Input: record.GateBad, Status: record.Failed, Why: "worse than before the release"}
-	limit := record.Change{Input: record.GateBad, Status: record.Failed, Why: "add capacity and retry"}
+	stop := record.Change{Input: record.GateBad, Status: record.Failed, Why: coded.Text("worse than before the release")}
+	limit := record.Change{Input: record.GateBad, Status: record.Failed, Why: coded.Text("add capacity and retry")}
 	question := record.Change{Status: record.Waiting}
 	for name, tt := range map[string]struct {
 		story  string

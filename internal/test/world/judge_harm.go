@@ -52,7 +52,7 @@ func stopperOf(state record.State, c record.Change) Stopper {
 		return ByQuestion
 	case c.Input == record.GateBad && c.Status == record.Aborting:
 		return ByVerdict
-	case c.Input == record.GateBad && !strings.HasPrefix(c.Why, "gate "):
+	case c.Input == record.GateBad && !strings.HasPrefix(c.Why.String(), "gate "):
 		return ByBaseline
 	case c.Status == record.Failed:
 		return ByFailedStep

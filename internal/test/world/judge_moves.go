@@ -109,7 +109,7 @@ func (j *judge) trackMoves(rec *record.Record, c record.Change) {
 	case isByOperator, hasWitnessOpened, c.Status == record.Aborting, c.Input == "begin":
 		l.present = nil
 		l.hasWitness = false
-	case c.Event.Kind == "resume", c.Event.Kind == "load-test", c.Input == record.Shift && c.Why == "":
+	case c.Event.Kind == "resume", c.Event.Kind == "load-test", c.Input == record.Shift && c.Why.IsZero():
 		l.present = nil
 	case l.hasWitness && isLeftDead:
 		j.breaks(revived, "the release has stopped, and the witness has left green dead: %v", c)

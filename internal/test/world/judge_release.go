@@ -45,15 +45,15 @@ func (j *judge) onChange(rec *record.Record, c record.Change) {
 		j.checkHarmAtCompletion()
 		j.checkWorkAtCompletion()
 	case !j.hasGoodCode():
-	case c.Status == record.Failed && changes[j.world.Differs].isRefused && asksForMigration(c.Why):
+	case c.Status == record.Failed && changes[j.world.Differs].isRefused && asksForMigration(c.Why.String()):
 	case c.Status == record.Failed && !rec.State.Deployed && j.world.Gate == gateBehindLock:
 	case c.Input == record.GateBad && c.Status == record.Aborting:
 		j.noteNeedless("good code was aborted", c.String())
-	case rec.State.IsAsking && j.world.DeclaresNothing && strings.Contains(c.Why, " untried"):
-	case rec.State.IsAsking && j.world.Rule != "" && strings.Contains(c.Why, "entry rule"):
+	case rec.State.IsAsking && j.world.DeclaresNothing && strings.Contains(c.Why.String(), " untried"):
+	case rec.State.IsAsking && j.world.Rule != "" && strings.Contains(c.Why.String(), "entry rule"):
 	case rec.State.IsAsking:
 		j.noteNeedless("good code needed a person", c.String())
-	case c.Status == record.Failed && strings.Contains(c.Why, "gate headroom") && j.world.fleet.hasUnequalColors():
+	case c.Status == record.Failed && strings.Contains(c.Why.String(), "gate headroom") && j.world.fleet.hasUnequalColors():
 		j.note("excused: a colour was too small for all traffic", "%v", c)
 	case c.Status == record.Failed && j.isOrderly():
 		j.breaks(unattended, "%v", c)

@@ -116,7 +116,7 @@ func (j *judge) checkNothingIsHealthy(b *status.Board) {
 	if b.Release.Baseline("").Failed > sufferingPart/4 || bad != nil && bad.kind == "rejects" {
 		return
 	}
-	clearsCode := strings.HasPrefix(t.Verdict, "healthy") || b.Health != nil && b.Health.State == verdict.Healthy
+	clearsCode := strings.HasPrefix(t.Verdict.String(), "healthy") || b.Health != nil && b.Health.State == verdict.Healthy
 	if t.Users.State == timeline.AsBefore || clearsCode && !j.world.hasOnlyBystanderTrouble() {
 		j.breaks(truthful, "users suffer, but it shows %q and %q", t.Users.Text, t.Verdict)
 	}

@@ -73,7 +73,7 @@ func (w *world) onPublish(dataID, content string) {
 		if before := w.record.Swap(rec); len(rec.Log) > 0 && rec.Log[len(rec.Log)-1].Revision > before.Revision {
 			change := rec.Log[len(rec.Log)-1]
 			w.logf("RELEASE %d: %v", rec.Revision, change)
-			w.onOutput([]byte(change.Health))
+			w.onOutput([]byte(change.Health.String()))
 			w.judge.onChange(rec, change)
 		}
 		w.reach(string(rec.State.Status))

@@ -47,7 +47,7 @@ func WriteSummary(out io.Writer, b *status.Board, isVerbose bool) {
 	fmt.Fprintf(out, "%s: release %s %s %s (%s)\n", rec.Channel, rec.Release(), verb, t.State, when)
 	writeTrouble(out, b)
 	WriteFact(out, "users", t.Users.Text.String())
-	WriteFact(out, "health", t.Verdict)
+	WriteFact(out, "health", t.Verdict.String())
 	if t.Health != nil {
 		WriteFurtherFindings(out, t.Health)
 	}
@@ -80,8 +80,8 @@ func WriteSummary(out io.Writer, b *status.Board, isVerbose bool) {
 func writeTrouble(out io.Writer, b *status.Board) {
 	rec := b.Release
 	t := b.Timeline
-	if t.Reason != "" {
-		fmt.Fprintf(out, "because %s\n", LocalTimes(t.Reason))
+	if !t.Reason.IsZero() {
+		fmt.Fprintf(out, "because %s\n", LocalTimes(t.Reason.String()))
 	}
 	WriteCause(out, rec)
 	WriteSuspicion(out, t)
@@ -137,7 +137,7 @@ func WritePresent(out io.Writer, channel string, t *timeline.Timeline) {
 	WriteBlocked(out, channel, t.Blocked)
 	WriteFact(out, "traffic", t.Traffic.String())
 	WriteFact(out, "users", t.Users.Text.String())
-	WriteFact(out, "health", t.Verdict)
+	WriteFact(out, "health", t.Verdict.String())
 	WriteSuspicion(out, t)
 	WriteFact(out, "time left", FormatTimeLeft(t))
 }

@@ -47,7 +47,7 @@ const maxPlainRows = 5
 func writeServicesBriefly(out io.Writer, services timeline.Services) {
 	var plain []string
 	rest := slices.DeleteFunc(slices.Clone(services.Rows), func(s timeline.Service) bool {
-		isPlain := !s.IsInTrouble && s.Note == "" && s.Verdict != verdict.Untried && s.Untried.Count()+s.Failing.Count() == 0
+		isPlain := !s.IsInTrouble && s.Note.IsZero() && s.Verdict != verdict.Untried && s.Untried.Count()+s.Failing.Count() == 0
 		if isPlain {
 			if services.IsGoingBack {
 				s.To = s.From

@@ -15,6 +15,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/control/status/timeline"
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 )
 
 // InputHandler passes the inputs of operators, such as promote or abort, to a release with a plan.
@@ -57,7 +58,7 @@ func (h *InputHandler) newConfirmation(w http.ResponseWriter, r *http.Request) (
 			h.Writer.ShowActionError(w, r, err)
 			return q, false
 		}
-		if q.Warning = v.Translate(p.WarningMessage()); !p.Aborts && rec.Code.Of(p.Lead.Other()).Wants == record.NewCode {
+		if q.Warning = v.Translate(message.Join(p.Warnings...)); !p.Aborts && rec.Code.Of(p.Lead.Other()).Wants == record.NewCode {
 			q.Effect = v.Text("effect.rollback", v.Color(p.Lead), v.Color(p.Lead.Other()))
 		}
 	}

@@ -33,10 +33,10 @@ func (v *Views) Health(c *state.Channel) (out HealthView) {
 	switch {
 	case t == nil:
 		return v.newVerdict(c.Board.Health)
-	case showsReasonAsVerdict(c.Release, t), t.Verdict != "" && t.Health != nil:
+	case showsReasonAsVerdict(c.Release, t), !t.Verdict.IsZero() && t.Health != nil:
 		out = v.newVerdict(t.Health)
-	case t.Verdict != "":
-		out = HealthView{Title: v.Text("health.recorded"), LastRecordedVerdict: t.VerdictText}
+	case !t.Verdict.IsZero():
+		out = HealthView{Title: v.Text("health.recorded"), LastRecordedVerdict: t.Verdict}
 	}
 	out.Users = t.Users
 	return out

@@ -61,7 +61,7 @@ func testUsersLine(t *testing.T) {
 	}
 	v, h := views["en"], &verdict.Health{State: verdict.Healthy, New: sdk.Blue}
 	for _, verdict := range []string{"", h.String()} {
-		account := &timeline.Timeline{Health: h, Verdict: verdict, Users: timeline.Users{Text: message.Text("5 of 10 failed")}}
+		account := &timeline.Timeline{Health: h, Verdict: message.Text(verdict), Users: timeline.Users{Text: message.Text("5 of 10 failed")}}
 		got := string(v.Render("health", v.Health(&state.Channel{Release: beginRelease(t, ""), Board: &status.Board{Health: h, Timeline: account}})))
 		if !strings.Contains(got, "Users:</strong> 5 of 10 failed") || strings.Contains(got, "is healthy") != (verdict != "") {
 			t.Errorf("with the verdict %q: got %s", verdict, got)

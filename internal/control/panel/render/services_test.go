@@ -17,7 +17,7 @@ func TestTableShowsEachChangedServiceAsText(t *testing.T) {
 	}
 	services := timeline.Services{Unchanged: []string{"search", "<i>"}}
 	for i := range 100 {
-		services.Rows = append(services.Rows, timeline.Service{Name: fmt.Sprint("s", i), From: "1.10", To: "<i>", Verdict: verdict.Worse, IsInTrouble: true, Note: "<i>", NoteText: message.Text("<i>")})
+		services.Rows = append(services.Rows, timeline.Service{Name: fmt.Sprint("s", i), From: "1.10", To: "<i>", Verdict: verdict.Worse, IsInTrouble: true, Note: message.Text("<i>")})
 	}
 	services.Rows[0].Untried.Names, services.Rows[1].Failing.Names = []string{"<i>", "Refund"}, []string{"<i>", "Refund"}
 	for lang, v := range views {

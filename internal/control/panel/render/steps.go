@@ -7,6 +7,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/plan"
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/control/status/timeline"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 )
 
 // phaseView is a phase with its steps.
@@ -52,8 +53,8 @@ func recentEvents(t *timeline.Timeline) (last []timeline.Event) {
 		return nil
 	}
 	for _, e := range slices.Backward(t.Events[max(0, len(t.Events)-maxLogEntries):]) {
-		if e.Actor == timeline.Gate && strings.HasSuffix(t.Reason, e.Detail) {
-			e.Detail = ""
+		if e.Actor == timeline.Gate && strings.HasSuffix(t.Reason.String(), e.Detail.String()) {
+			e.Detail = message.Message{}
 		}
 		last = append(last, e)
 	}

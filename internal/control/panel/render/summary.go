@@ -143,8 +143,8 @@ func (v *Views) fillFromTimeline(n *summaryView, rec *record.Record, t *timeline
 		n.ManualMoves[i].IsRecommended = n.ManualMoves[i].IsRecommended && t.Next.Command == ""
 	}
 	if !showsReasonAsVerdict(rec, t) {
-		reason := t.ReasonText
-		if rec.State.Status == record.Failed { // the reason for another status may come from an operator
+		reason := cmp.Or(rec.EventOfReason().Reason, t.Reason) // the page has its own words for a question
+		if rec.State.Status == record.Failed {                 // the reason for another status may come from an operator
 			reason = phrase.InError(reason)
 		}
 		n.Reason = v.Translate(reason)

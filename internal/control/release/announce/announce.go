@@ -113,7 +113,7 @@ func (n *Notifier) Changes(ctx context.Context, rec *record.Record) {
 			health = record.LastVerdictIn(rec.Log[:i+1])
 		}
 		if c.Input == record.Done && (c.Status == record.Aborted || c.Status == record.GivenUp) {
-			c.Why = outbound.RedactURLs(record.ReasonToGoBack(rec.Log[:i+1]))
+			c.Why = record.ReasonToGoBack(rec.Log[:i+1]).Redact(outbound.RedactURLs)
 		}
 		messages := newNotifications(rec, c, next)
 		if len(messages) == 0 {
@@ -123,7 +123,7 @@ func (n *Notifier) Changes(ctx context.Context, rec *record.Record) {
 		t := n.timeline(ctx, rec, isLast && (c.IsLastChanceToAbort || slices.Contains(eventsForChange(c), plan.NeedsPerson)))
 		for _, m := range messages {
 			addTimeline(&m, rec, c, t)
-			m.Health = health
+			m.Health = health.String()
 			m.IsLastChanceToAbort = c.IsLastChanceToAbort
 			m.DeadLetters = rec.DeadLetterText()
 			if c.Status == record.Aborted {
@@ -152,14 +152,14 @@ func (n *Notifier) closeWithin(limit time.Duration) {
 // the change.
 func newNotifications(rec *record.Record, c record.Change, next string) []notify.Message {
 	if c.Input == record.Fail || c.Input == record.GateBad { // the output of a command may contain the URL that it has called
-		c.Why = outbound.RedactURLs(c.Why)
+		c.Why = c.Why.Redact(outbound.RedactURLs)
 	}
 	var all []notify.Message
 	for _, e := range eventsForChange(c) {
 		m := notify.Message{
 			APIVersion: sdk.APIVersion, Event: e, Channel: rec.Channel, Release: rec.Release(), Stage: rec.Stage, At: c.At, By: c.By,
 			ID:   path.Join(rec.Stage, rec.Channel, rec.Release(), strconv.FormatInt(c.Revision, 10), string(e)),
-			Step: c.Step, Status: string(c.Status), Why: secret.Hide(c.Why), Note: rec.Note(),
+			Step: c.Step, Status: string(c.Status), Why: secret.Hide(c.Why.String()), Note: rec.Note(),
 			IsRollback: c.IsRollback, HasNewCodeTraffic: c.HasNewCodeTraffic, IsHarm: e == plan.NeedsPerson && continuesDespiteHarm(c),
 		}
 		if e == plan.StepBegun {

@@ -9,6 +9,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/plan"
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/control/status/timeline"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 )
 
 // FailedMove tells people that the share of the response could not be published. It may be called concurrently.
@@ -62,7 +63,7 @@ func (n *Notifier) sendProblem(rec *record.Record, problem, advice string) {
 	if n.sender == nil {
 		return
 	}
-	c := record.Change{Revision: rec.Revision, At: time.Now().UTC(), By: n.client.Author, Input: inputNotice, Why: problem, Step: rec.Step().String(), Status: rec.State.Status}
+	c := record.Change{Revision: rec.Revision, At: time.Now().UTC(), By: n.client.Author, Input: inputNotice, Why: message.Text(problem), Step: rec.Step().String(), Status: rec.State.Status}
 	for _, m := range newNotifications(rec, c, "") {
 		m.ID += fmt.Sprintf("/problem-%d", c.At.UnixMilli())
 		m.Actor = string(timeline.Runner)

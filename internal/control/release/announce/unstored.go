@@ -15,6 +15,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/status/timeline"
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
 	"github.com/bluegreen-go/bluegreen/internal/control/store/documents"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -28,7 +29,7 @@ func (n *Notifier) Delays(ctx context.Context, rec *record.Record, why string) c
 		}
 		c := record.Change{
 			Revision: rec.Revision, At: time.Now().UTC(), By: n.client.Author, Input: record.Fail, Status: record.Aborting, Step: rec.Step().String(), IsRollback: rec.State.IsRollback(),
-			Why: strings.TrimSuffix(fmt.Sprintf("the way back is not stored yet: %v; %s", cause, why), "; "), HasNewCodeTraffic: n.canStopNewCode(ctx, rec),
+			Why: message.Text(strings.TrimSuffix(fmt.Sprintf("the way back is not stored yet: %v; %s", cause, why), "; ")), HasNewCodeTraffic: n.canStopNewCode(ctx, rec),
 		}
 		advice := "repair Nacos or its database, and keep this runner alive: it tries until it succeeds"
 		if c.HasNewCodeTraffic {
@@ -79,7 +80,7 @@ func (n *Notifier) Harm(ctx context.Context, rec *record.Record, harm response.E
 	if n.sender == nil {
 		return
 	}
-	c := record.Change{Revision: rec.Revision, At: time.Now().UTC(), By: n.client.Author, Input: inputNotice, Why: harm.Sentence(), Step: rec.Step().String(), Status: rec.State.Status}
+	c := record.Change{Revision: rec.Revision, At: time.Now().UTC(), By: n.client.Author, Input: inputNotice, Why: harm.Message(), Step: rec.Step().String(), Status: rec.State.Status}
 	for _, m := range newNotifications(rec, c, "") {
 		m.ID = m.ID + "/harm"
 		m.IsHarm = true

@@ -32,7 +32,7 @@ func questionUnanswered(s *Snapshot, _ *Memory) Result {
 		return text.New(message.Color(color), ramp.Percent(s.Fleet.Rules.Share, color))
 	}
 	question := rec.EventOfReason()
-	reason := textUnanswered.New(limit, traffic(sdk.Blue), traffic(sdk.Green), cmp.Or(question.Reason, rec.MessageOf(rec.State.Why)))
+	reason := textUnanswered.New(limit, traffic(sdk.Blue), traffic(sdk.Green), cmp.Or(question.Reason, rec.Reason().Whole()))
 	e := response.Event{Kind: response.Unanswered, Cause: question.Cause, Color: question.Color, Reason: reason}
 	return Result{Input: record.Fail, Why: e.Message(), Event: e}
 }

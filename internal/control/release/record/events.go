@@ -23,7 +23,7 @@ func StepEvent(s plan.Step) response.Event {
 // EventOfReason returns the event of the change that has given the state its reason; zero if there is none.
 func (r *Record) EventOfReason() response.Event {
 	for _, c := range slices.Backward(r.Log) {
-		if c.Why == r.State.Why && c.Why != "" {
+		if c.Why.String() == r.State.Why && !c.Why.IsZero() {
 			return c.Event
 		}
 	}
@@ -34,16 +34,16 @@ func (r *Record) EventOfReason() response.Event {
 func (r *Record) withEvent(c Change) Change {
 	if c.Input == Fail && r.State.route() == witnessing {
 		c.Event = r.failedWitness(c)
-		c.Why = c.Event.Sentence()
+		c.Why = c.Event.Message()
 	}
 	if given := c.Event; given.Kind == "" {
 		c.Event = StepEvent(r.Step())
 		c.Event.Cause = given.Cause
 	}
-	if TruncateReason(c.Why) != c.Event.Sentence() {
+	c.Why = StorableReason(c.Why)
+	if c.Why.String() != c.Event.Sentence() {
 		c.Event.Reason = message.Message{}
 	}
-	c.Why = TruncateReason(c.Why)
 	return c
 }
 
@@ -65,7 +65,7 @@ func (r *Record) restoreEvents() {
 			continue
 		}
 		c.Event = cmp.Or(parseEvent(*c, r.First()), StepEvent(steps[c.Step]))
-		if c.Input == GateBad && c.HealthState == "" && c.Health != "" && strings.HasSuffix(c.Why, c.Health) {
+		if c.Input == GateBad && c.HealthState == "" && !c.Health.IsZero() && strings.HasSuffix(c.Why.String(), c.Health.String()) {
 			c.HealthState = verdict.Worse
 		}
 	}
@@ -88,15 +88,15 @@ func parseEvent(c Change, first sdk.Color) (e response.Event) {
 	switch {
 	case c.Input == Witness:
 		return response.Event{Kind: response.Called, Cause: response.Unknown, Color: first.Other()}
-	case c.Input == Dismiss, c.Input == Fail && strings.Contains(c.Why, "the old code has not come back as a witness"):
+	case c.Input == Dismiss, c.Input == Fail && strings.Contains(c.Why.String(), "the old code has not come back as a witness"):
 		return response.Event{Kind: response.Dismissed, Cause: response.OldCode, Color: first.Other()}
 	case c.Input == Ask:
-		e = response.Event{Kind: response.Asked, Reason: message.Text(strings.TrimPrefix(c.Why, response.QuestionPrefix))}
+		e = response.Event{Kind: response.Asked, Reason: message.Text(strings.TrimPrefix(c.Why.String(), response.QuestionPrefix))}
 	case c.Input == Shift:
-		e = parseShift(c.Why)
+		e = parseShift(c.Why.String())
 	}
 	for _, known := range causesInSentences {
-		if e.Kind != "" && strings.Contains(c.Why, known.words) {
+		if e.Kind != "" && strings.Contains(c.Why.String(), known.words) {
 			e.Cause = cmp.Or(e.Cause, known.cause)
 		}
 	}

@@ -42,7 +42,7 @@ func TestSentencesOfVersion050BecomeEvents(t *testing.T) {
 		{Fail, "worse; the old code has not come back as a witness: rollback tries that again", response.Dismissed, response.OldCode},
 		{Abort, outside, "", ""}, // the note of an operator
 	} {
-		if got := parseEvent(Change{Input: tt.input, Why: tt.why}, sdk.Blue); got.Kind != tt.kind || got.Cause != tt.cause {
+		if got := parseEvent(Change{Input: tt.input, Why: message.Text(tt.why)}, sdk.Blue); got.Kind != tt.kind || got.Cause != tt.cause {
 			t.Errorf("%s %q: got %+v, want %q with the cause %q", tt.input, tt.why, got, tt.kind, tt.cause)
 		}
 	}
@@ -54,7 +54,7 @@ func TestStoredEventKeepsItsCodeAndThePresentRules(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := response.Event{Kind: response.Asked, Cause: response.OldCode, Color: sdk.Green, Reason: textFailedWitness.New(message.Color(sdk.Green), "'a': {b}\n")}
-	rec, _ := Begun(p, diagramPlan, "").After(Change{Input: Ask, Why: want.Sentence(), Event: want}, &sdk.Channel{}, time.Unix(1e9, 0))
+	rec, _ := Begun(p, diagramPlan, "").After(Change{Input: Ask, Why: message.Text(want.Sentence()), Event: want}, &sdk.Channel{}, time.Unix(1e9, 0))
 	text, _ := rec.Render()
 	if rec, err = Parse("checkout", text); err != nil || rec.Log[0].Event != want {
 		t.Errorf("got %v, or another event than %+v in\n%s", err, want, text)
@@ -73,9 +73,9 @@ func TestEachRouteHasItsOwnFlags(t *testing.T) {
 }
 
 func TestGoodNewsEndsWithTheWayBack(t *testing.T) {
-	healthy := Change{Input: Elapsed, Health: "healthy", HealthState: verdict.Healthy}
+	healthy := Change{Input: Elapsed, Health: message.Text("healthy"), HealthState: verdict.Healthy}
 	for in, want := range map[Input]string{Done: "healthy", Witness: "", Abort: "", Rollback: ""} {
-		if got := LastVerdictIn([]Change{healthy, {Input: in}, {Input: Done}}); got != want {
+		if got := LastVerdictIn([]Change{healthy, {Input: in}, {Input: Done}}); got.String() != want {
 			t.Errorf("after %s: got %q, want %q", in, got, want)
 		}
 	}

@@ -5,7 +5,6 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/internal/control/plan"
 	"github.com/bluegreen-go/bluegreen/internal/message"
-	"github.com/bluegreen-go/bluegreen/internal/message/phrase"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -107,7 +106,7 @@ func (m *Machine) transition(s State, in Input, c Conditions) (State, error) {
 		return nextInQuestion(s, in, refuse)
 	case s.Over():
 		// At may be beyond the last step. All that follows may read the step.
-		return refuse(textHasStatus, phrase.Status(s.StatusText()))
+		return refuse(textHasStatus, s.StatusMessage())
 	case in == Abandon:
 		return State{Status: GivenUp, At: len(m.steps), IsAbandoned: true}, nil
 	case s.IsRollback() && slices.Contains([]Input{Abort, GateBad, GiveUp}, in):
@@ -151,12 +150,12 @@ func (m *Machine) nextByInput(s State, in Input, c Conditions, refuse refuseFunc
 		return s, nil
 	case Elapsed:
 		if s.Status != Holding {
-			return refuse(textHasStatus, phrase.Status(string(s.Status)))
+			return refuse(textHasStatus, s.Status.Message())
 		}
 		return m.advanceToNextStep(s), nil
 	case Continue:
 		if s.Status != Waiting && s.Status != Holding {
-			return refuse(textHasStatus, phrase.Status(string(s.Status)))
+			return refuse(textHasStatus, s.Status.Message())
 		}
 		s.Status = Waiting
 		return m.advanceToNextStep(s), nil
@@ -167,10 +166,10 @@ func (m *Machine) nextByInput(s State, in Input, c Conditions, refuse refuseFunc
 			s.Status = Paused
 			return s, nil
 		}
-		return refuse(textHasStatus, phrase.Status(string(s.Status)))
+		return refuse(textHasStatus, s.Status.Message())
 	case Resume:
 		if s.Status != Paused {
-			return refuse(textHasStatus, phrase.Status(string(s.Status)))
+			return refuse(textHasStatus, s.Status.Message())
 		}
 		s.Status = s.Was
 		s.Was = ""
@@ -190,7 +189,7 @@ func (m *Machine) nextByInput(s State, in Input, c Conditions, refuse refuseFunc
 		case Running, Holding, Waiting, Paused, Failed:
 			return s, nil
 		}
-		return refuse(textHasStatus, phrase.Status(string(s.Status)))
+		return refuse(textHasStatus, s.Status.Message())
 	}
 	return refuse(textUnknownInput)
 }
@@ -211,7 +210,7 @@ func nextInQuestion(s State, in Input, refuse refuseFunc) (State, error) {
 		s.Status = Failed
 		s.IsAsking = false
 	default:
-		return refuse(textHasStatus, phrase.Status(string(s.Status)))
+		return refuse(textHasStatus, s.Status.Message())
 	}
 	return s, nil
 }
@@ -269,7 +268,7 @@ func (m *Machine) retry(s State, c Conditions, refuse refuseFunc) (State, error)
 	case s.Status == Aborted:
 		return m.deployAgain(plan.Deploying), nil
 	}
-	return refuse(textHasStatus, phrase.Status(string(s.Status)))
+	return refuse(textHasStatus, s.Status.Message())
 }
 
 // deployAgain returns the first state of a deployment.
@@ -283,10 +282,10 @@ func (m *Machine) abort(s State, in Input, c Conditions, refuse refuseFunc) (Sta
 	isHalted := s.Status == Paused || s.Status == Failed
 	switch {
 	case s.isInAbort():
-		return refuse(textHasStatus, phrase.Status(string(s.Status)))
+		return refuse(textHasStatus, s.Status.Message())
 	case in == GateBad && isHalted && len(m.Step(s).During) == 0:
 		// An operator is in charge of a halted release. Only a gate that compares new code with the old may overrule that.
-		return refuse(textHasStatus, phrase.Status(string(s.Status)))
+		return refuse(textHasStatus, s.Status.Message())
 	}
 	switch step := m.Step(s); {
 	case step.Kind == plan.Activate && !s.Deployed: // the channel has not changed yet

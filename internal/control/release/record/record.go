@@ -70,6 +70,7 @@ type Record struct {
 	// BeginsWith replaces the first colour of the plan if the other one was down; otherwise it is neutral.
 	BeginsWith sdk.Color `yaml:"beginsWith,omitempty" json:"beginsWith,omitzero"`
 
+	reason     message.Message // see [Record.Reason]
 	watch      monitor.State
 	train      train
 	storedText string
@@ -85,15 +86,15 @@ type Record struct {
 
 // Change is one input to a release and its result.
 type Change struct {
-	Revision int64     `yaml:"revision" json:"revision"`
-	At       time.Time `yaml:"at" json:"at"`
-	By       string    `yaml:"by" json:"by"`
-	Input    Input     `yaml:"input" json:"input"`
-	Why      string    `yaml:"why,omitempty" json:"why,omitempty"`
-	Step     string    `yaml:"step" json:"step"`     // before the change
-	Status   Status    `yaml:"status" json:"status"` // after the change
-	// Health is the verdict of the gate health at the time of the change; "" if it had none.
-	Health string `yaml:"health,omitempty" json:"health,omitempty"`
+	Revision int64           `yaml:"revision" json:"revision"`
+	At       time.Time       `yaml:"at" json:"at"`
+	By       string          `yaml:"by" json:"by"`
+	Input    Input           `yaml:"input" json:"input"`
+	Why      message.Message `yaml:"why,omitempty" json:"why,omitzero"`
+	Step     string          `yaml:"step" json:"step"`     // before the change
+	Status   Status          `yaml:"status" json:"status"` // after the change
+	// Health is the verdict of the gate health at the time of the change; zero if it had none.
+	Health message.Message `yaml:"health,omitempty" json:"health,omitzero"`
 	// HealthState is the state of that verdict. It is "" in changes that earlier versions have written.
 	HealthState verdict.State `yaml:"healthState,omitempty" json:"healthState,omitempty"`
 	// Asked has one line with the name of each finding that an operator is asked to accept.
@@ -114,20 +115,28 @@ type Change struct {
 	Skipped message.Coded `yaml:"skipped,omitempty" json:"skipped,omitzero"`
 
 	watch *monitor.State // replaces that of the record; nil in the log
-	// whyText and healthText are Why and Health with their codes; zero in the log.
-	whyText, healthText message.Message
 }
 
-// String returns the change as one line of text.
-func (c Change) String() string {
-	text := fmt.Sprintf("%s %s: %s by %s", c.Step, c.Input, c.Status, c.By)
-	if c.Why != "" {
-		text += ": " + c.Why
-	} else if c.Health != "" {
-		text += "; health: " + c.Health
+var (
+	textChange       = message.Declare("run.change", "%s %s: %s by %s")
+	textChangeHealth = message.Declare("run.change-health", "%s; health: %s")
+	textChangeReason = message.Declare("run.change-reason", "%s: %s")
+)
+
+// Message returns the change as one line of text.
+func (c Change) Message() message.Message {
+	text := textChange.New(c.Step, c.Input, c.Status.Message(), c.By)
+	switch {
+	case !c.Why.IsZero():
+		return textChangeReason.New(text, c.Why)
+	case !c.Health.IsZero():
+		return textChangeHealth.New(text, c.Health)
 	}
 	return text
 }
+
+// String returns the English text of [Change.Message].
+func (c Change) String() string { return c.Message().String() }
 
 // Replaced describes the unfinished release that a release has replaced.
 type Replaced struct {
@@ -150,19 +159,8 @@ func (o Overridden) String() string {
 	return fmt.Sprintf("gate %s is overridden by %s: %s", o.Gate, o.By, o.Why)
 }
 
-// maxLogEntries is the number of changes that a record keeps, and MaxReasonSize the length of a reason in bytes.
-const (
-	maxLogEntries = 200
-	MaxReasonSize = 500
-)
-
-// TruncateReason removes the secrets of a reason and shortens it to [MaxReasonSize] bytes, so that the record can store it.
-func TruncateReason(why string) string {
-	if why = secret.Hide(why); len(why) <= MaxReasonSize {
-		return why
-	}
-	return strings.ToValidUTF8(why[:MaxReasonSize], "") + " …"
-}
+// maxLogEntries is the number of changes that a record keeps.
+const maxLogEntries = 200
 
 // Begun returns the first record of a release, without its revision and its log.
 func Begun(p *plan.Plan, text, stage string) *Record {
@@ -230,21 +228,16 @@ func (r *Record) After(c Change, ch *sdk.Channel, now time.Time) (*Record, error
 		changed.MarkOriginalsWritten()
 	}
 	c = r.withEvent(c)
-	if c.Event.Reason.IsZero() { // otherwise the event has the codes
-		changed.keepTexts(c.whyText)
-	}
-	changed.keepTexts(c.healthText)
-	c.whyText, c.healthText = message.Message{}, message.Message{}
 	c.Skipped = changed.skippedSafetySteps(in).Coded()
-	c.Health = TruncateReason(c.Health)
-	if slices.Contains([]Input{Fail, GateBad, Ask, AbortTooLate, Abort, Rollback, Witness, Dismiss}, in) {
-		next.Why = c.Why
-	}
+	c.Health = StorableReason(c.Health)
 	leavesStep := next.At != r.State.At || next.route() != r.State.route()
 	if leavesStep || in == Rollback || next.Status == Aborting {
 		changed.Overrides = nil
 	}
 	changed.State = next
+	if slices.Contains([]Input{Fail, GateBad, Ask, AbortTooLate, Abort, Rollback, Witness, Dismiss}, in) {
+		changed.setReason(c.Why)
+	}
 	changed.Code = code
 	changed.rollbackWay = byState
 	changed.dropOutdatedCause()
@@ -257,9 +250,7 @@ func (r *Record) After(c Change, ch *sdk.Channel, now time.Time) (*Record, error
 	}
 	changed.updateWatch(r, in, now)
 	if next.Over() {
-		verdict := changed.finalVerdict()
-		changed.keepTexts(verdict)
-		c.Health = verdict.String()
+		c.Health = changed.finalVerdict()
 	}
 	c.Revision = changed.Revision
 	c.At = now
@@ -288,32 +279,30 @@ func (r *Record) addToLog(c Change, ch *sdk.Channel) {
 	switch {
 	case IsBlockedAbort(c):
 		c.HasNewCodeTraffic = r.State.Deployed && ch.Share.Of(r.First()) > 0
-		why := message.Join(r.ReasonOf(ReasonToGoBack(r.Log)), textAbortBlocked.New(r.MessageOf(c.Why)))
-		r.keepTexts(why)
-		r.State.Why = why.String()
+		r.setReason(message.Join(ReasonToGoBack(r.Log).Whole(), textAbortBlocked.New(c.Why.Whole())))
 		if wasBlocked && r.Log[last].HasNewCodeTraffic == c.HasNewCodeTraffic {
 			r.Log[last].Why = c.Why
 			return
 		}
 	case wasBlocked && c.Input == Done:
-		r.State.Why = ReasonToGoBack(r.Log)
+		r.setReason(ReasonToGoBack(r.Log))
 	}
 	r.Log = append(r.Log, c)
 }
 
 // ReasonToGoBack returns the reason for the last abort or rollback in a log. A rollback without a
 // reason has that of the abort or rollback that it continues.
-func ReasonToGoBack(log []Change) string {
+func ReasonToGoBack(log []Change) message.Message {
 	for _, c := range slices.Backward(log) {
 		isGoingBack := c.IsRollback || c.Status == Aborting || c.Status == Aborted
 		switch {
 		case !isGoingBack:
-			return ""
-		case c.Why != "" && slices.Contains([]Input{Abort, GateBad, Rollback}, c.Input):
+			return message.Message{}
+		case !c.Why.IsZero() && slices.Contains([]Input{Abort, GateBad, Rollback}, c.Input):
 			return c.Why
 		}
 	}
-	return ""
+	return message.Message{}
 }
 
 // HasOnlyProgressedSince reports whether a failed gate of an earlier record still aborts this one.

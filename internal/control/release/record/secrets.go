@@ -7,12 +7,12 @@ import (
 
 // hideStoredSecrets cleans the reasons that earlier versions have stored. The plan stays, because a runner executes it.
 func (r *Record) hideStoredSecrets() {
-	r.State.Why = secret.Hide(r.State.Why)
+	r.setReason(r.Reason().Redact(secret.Hide))
 	r.Facts.Warning = secret.Hide(r.Facts.Warning)
 	for i := range r.Log {
 		c := &r.Log[i]
-		c.Why, c.Health = secret.Hide(c.Why), secret.Hide(c.Health)
-		c.Event.Reason = c.Event.Reason.OrText(secret.Hide(c.Event.Reason.String())) // that of a failed witness quotes its script
+		c.Why, c.Health = c.Why.Redact(secret.Hide), c.Health.Redact(secret.Hide)
+		c.Event.Reason = c.Event.Reason.Redact(secret.Hide) // that of a failed witness quotes its script
 	}
 	for i := range r.Overrides {
 		r.Overrides[i].Why = secret.Hide(r.Overrides[i].Why)

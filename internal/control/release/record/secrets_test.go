@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/control/plan"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -25,7 +26,7 @@ func TestOnlyThePlanKeepsItsSecrets(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	rec, err := Begun(p, text, "").After(Change{Input: Fail, Why: raw}, &sdk.Channel{}, time.Now())
+	rec, err := Begun(p, text, "").After(Change{Input: Fail, Why: message.Text(raw)}, &sdk.Channel{}, time.Now())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -36,7 +37,7 @@ func TestOnlyThePlanKeepsItsSecrets(t *testing.T) {
 	if rec, err = Parse("checkout", strings.ReplaceAll(stored, want, raw)); err != nil { // as an earlier version stores it
 		t.Fatal(err)
 	}
-	if rec.State.Why != want || rec.Log[0].Why != want || rec.ParsedPlan().Deploy.URL != hook {
+	if rec.State.Why != want || rec.Log[0].Why.String() != want || rec.ParsedPlan().Deploy.URL != hook {
 		t.Errorf("got %+v, want the reason %s and the URL %s", rec, want, hook)
 	}
 }

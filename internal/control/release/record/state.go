@@ -61,19 +61,6 @@ func (s State) isGoingBack() bool {
 
 func (s State) isInAbort() bool { return s.Status == Aborting || s.Status == Aborted }
 
-// StatusText returns the status in words for an operator. It tells a rollback from a release.
-func (s State) StatusText() string {
-	switch {
-	case s.IsAbandoned:
-		return "abandoned"
-	case s.IsRollback() && s.Over():
-		return "rolled back"
-	case s.IsRollback():
-		return string(s.Status) + " in its rollback"
-	}
-	return string(s.Status)
-}
-
 // Input is an event that can change the state of a release.
 type Input string
 

@@ -129,6 +129,7 @@ func Parse(channel, text string) (*Record, error) {
 	if stored.Watch != nil {
 		r.watch = stored.Watch.State(r.First())
 	}
+	r.restoreCodes()
 	r.hideStoredSecrets()
 	r.restoreEvents()
 	n := len(r.Machine().Steps(r.State))
@@ -203,6 +204,8 @@ func (r *Record) CheckSize() error {
 func (r *Record) Render() (string, error) {
 	r.APIVersion = r.apiVersion()
 	r.Log = r.Log[max(0, len(r.Log)-maxLogEntries):]
+	r.train.Texts = r.collectCodes()
+	defer func() { r.train.Texts = nil }()
 	for {
 		text, err := r.renderWhole()
 		switch isLarge := len(text) > documents.MaxStoredBytes || errors.Is(err, sdk.ErrTooLarge); {

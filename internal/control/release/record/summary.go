@@ -20,16 +20,14 @@ type Summary struct {
 	Began  time.Time `yaml:"began" json:"began"`
 	Ended  time.Time `yaml:"ended,omitempty" json:"ended,omitzero"` // zero: it has not ended
 	// Why is the reason for the last abort or rollback. Without one, it is the note of the plan.
-	Why string `yaml:"why,omitempty" json:"why,omitempty"`
-	// WhyText is Why in the form that the panel translates; zero if it has no such form.
-	WhyText message.Coded `yaml:"whyText,omitempty" json:"-"`
+	Why message.Message `yaml:"why,omitempty" json:"why,omitzero"`
 	// Status is that of a release that has not ended; otherwise "".
 	Status Status `yaml:"status,omitempty" json:"status,omitempty"`
 }
 
 // Summary returns the summary of the release.
 func (r *Record) Summary() Summary {
-	s := Summary{Release: r.Release(), Stage: r.Stage, Result: r.State.StatusText(), Began: r.StartTime(), Why: TruncateReason(r.ParsedPlan().Note)}
+	s := Summary{Release: r.Release(), Stage: r.Stage, Result: r.State.StatusText(), Began: r.StartTime(), Why: message.Text(TruncateReason(r.ParsedPlan().Note))}
 	if r.State.Over() {
 		s.Ended = r.Since
 	}
@@ -43,9 +41,6 @@ func (r *Record) Summary() Summary {
 			s.Result = ResultReplaced
 			s.Ended = c.At
 		}
-	}
-	if text := r.ReasonOf(s.Why); text.Code() != "" {
-		s.WhyText = text.Coded()
 	}
 	if s.Ended.IsZero() {
 		s.Status = r.State.Status

@@ -1,6 +1,7 @@
 package record
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -13,10 +14,30 @@ import (
 // Suspicion is a finding of the verdict without proof, as it was in its first moment. A change of the release would
 // interrupt its step, so the log lacks it.
 type Suspicion struct {
-	At      time.Time      `yaml:"at"`
-	Figures string         `yaml:"figures"`        // begins with the service
-	Text    message.Coded  `yaml:"text,omitempty"` // Figures with its codes; version 0.8.0 drops it
-	Example *cause.Example `yaml:"example,omitempty"`
+	At      time.Time
+	Figures message.Message // begins with the service
+	Example *cause.Example
+}
+
+// storedSuspicion has the figures in English, and with their codes.
+type storedSuspicion struct {
+	At      time.Time       `yaml:"at"`
+	Figures message.Message `yaml:"figures"`
+	Codes   message.Coded   `yaml:"text,omitempty"`
+	Example *cause.Example  `yaml:"example,omitempty"`
+}
+
+// MarshalYAML implements yaml.Marshaler.
+func (s Suspicion) MarshalYAML() (any, error) {
+	return storedSuspicion{s.At, s.Figures, s.Figures.CodesOnly(), s.Example}, nil
+}
+
+// UnmarshalYAML reads the output of [Suspicion.MarshalYAML].
+func (s *Suspicion) UnmarshalYAML(decode func(any) error) error {
+	var stored storedSuspicion
+	err := decode(&stored)
+	*s = Suspicion{stored.At, cmp.Or(stored.Codes.Message, stored.Figures), stored.Example}
+	return err
 }
 
 // maxSuspicions limits the size of the stored release. The last ones stay, because they have led to its result.

@@ -29,7 +29,7 @@ type train struct {
 	Earlier map[string]ramp.Evidence `yaml:"earlier,flow,omitempty"`
 	// Suspicions has the last suspicions of the gate health.
 	Suspicions []Suspicion `yaml:"suspicions,omitempty"`
-	// Texts has the newest reasons and verdicts with their codes; see [Record.MessageOf].
+	// Texts has the newest reasons and verdicts with their codes; only the document has them, see [Record.collectCodes].
 	Texts []message.Coded `yaml:"texts,omitempty"`
 	// UsualDeployment is the time of a deployment in the earlier releases; 0: unknown.
 	UsualDeployment time.Duration `yaml:"usualDeployment,omitempty"`

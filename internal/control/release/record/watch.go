@@ -201,7 +201,7 @@ func (r *Record) AddVerdict(c Change, watch monitor.State, health verdict.Answer
 	c.watch = &watch
 	misleads := (!watch.Harm.IsZero() || watch.Episode.Exists()) && HealthState(health) == verdict.Healthy // two colours that fail alike pass their comparison
 	if r.Step().Phase != plan.Balancing && !misleads {                                                     // a verdict on the second colour is about its hosts
-		c.Health, c.healthText = health.Text.String(), health.Text
+		c.Health = health.Text
 		c.HealthState = HealthState(health)
 	}
 	if c.Input == Ask {
@@ -218,11 +218,11 @@ func HealthState(a verdict.Answer) verdict.State {
 	return a.Health.State
 }
 
-// LastVerdict returns the last text of the gate health in the log, or "" if the code that is deployed
+// LastVerdict returns the last text of the gate health in the log, or zero if the code that is deployed
 // now has none. If users fared worse than before the release at the last change, it says that instead.
-func (r *Record) LastVerdict() string {
+func (r *Record) LastVerdict() message.Message {
 	if !r.watch.Harm.IsZero() && !r.State.Over() && !r.State.isGoingBack() {
-		return r.watch.Harm.String()
+		return r.watch.Harm
 	}
 	return LastVerdictIn(r.Log)
 }
@@ -230,25 +230,25 @@ func (r *Record) LastVerdict() string {
 // finalVerdict returns the verdict with which the release ends. It adds the number of failed requests.
 func (r *Record) finalVerdict() message.Message {
 	ended := slices.IndexFunc(r.Log, func(c Change) bool { return c.Status == Completed })
-	return r.watch.Summary(r.MessageOf(LastVerdictIn(r.Log[ended+1:]))) // a rollback does not repeat the summary of the release
+	return r.watch.Summary(LastVerdictIn(r.Log[ended+1:]).Whole()) // a rollback does not repeat the summary of the release
 }
 
 // LastVerdictIn returns the last verdict in a log on the code that is deployed at its end. Good news from before a
-// witness, an abort or a rollback is outdated, so the result is "" then.
-func LastVerdictIn(log []Change) string {
+// witness, an abort or a rollback is outdated, so the result is zero then.
+func LastVerdictIn(log []Change) message.Message {
 	isInDoubt := false
 	for i, c := range slices.Backward(log) {
 		isInDoubt = isInDoubt || slices.Contains([]Input{Witness, Abort, Rollback}, c.Input) || c.Event.Kind == response.Stopped || c.Event.Cause == response.Processes
 		switch {
 		case isInDoubt && (c.HealthState == verdict.Healthy || c.Status == Completed):
-			return ""
-		case c.Health != "":
+			return message.Message{}
+		case !c.Health.IsZero():
 			return c.Health
 		case c.Input == Retry && i > 0 && log[i-1].Status == Aborted:
-			return ""
+			return message.Message{}
 		}
 	}
-	return ""
+	return message.Message{}
 }
 
 // LastChance is the warning for [Record.IsLastChanceToAbort]. It is true before and after the last confirmation.
@@ -271,7 +271,7 @@ func (r *Record) Conviction() string {
 	for i, c := range slices.Backward(r.Log) {
 		switch {
 		case c.Input == GateBad && c.Status == Aborting:
-			return c.Why
+			return c.Why.String()
 		case c.Input == Retry && i > 0 && r.Log[i-1].Status == Aborted:
 			return ""
 		}
@@ -283,6 +283,6 @@ func (r *Record) Conviction() string {
 func (r *Record) IsReasonAVerdict() bool {
 	return r.State.Why != "" && slices.ContainsFunc(r.Log, func(c Change) bool {
 		isConviction := c.Input == GateBad && c.HealthState == verdict.Worse
-		return c.Why == r.State.Why && (c.Input == Ask || isConviction)
+		return c.Why.String() == r.State.Why && (c.Input == Ask || isConviction)
 	})
 }

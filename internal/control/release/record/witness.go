@@ -9,7 +9,6 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/plan"
 	"github.com/bluegreen-go/bluegreen/internal/control/response"
 	"github.com/bluegreen-go/bluegreen/internal/message"
-	"github.com/bluegreen-go/bluegreen/internal/message/phrase"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -27,7 +26,7 @@ func (m *Machine) witnessSteps() []plan.Step {
 func (m *Machine) beginWitness(s State, refuse refuseFunc) (State, error) {
 	isInProgress := s.Status == Running || s.Status == Holding || s.Status == Waiting && !s.IsAsking
 	if !isInProgress {
-		return refuse(textHasStatus, phrase.Status(string(s.Status)))
+		return refuse(textHasStatus, s.Status.Message())
 	}
 	if phase := m.Step(s).Phase; phase != plan.Redeploying && phase != plan.Balancing {
 		return refuse(textSecondIsOld)
@@ -53,7 +52,7 @@ var textFailedWitness = message.Declare("response.failed-witness", "the old code
 // failedWitness returns the event for a failed step of a witness. A failed drain says nothing about the old code.
 func (r *Record) failedWitness(c Change) response.Event {
 	second := r.First().Other()
-	e := response.Event{Kind: response.Dismissed, Cause: c.Event.Cause, Color: second, Reason: textFailedWitness.New(message.Color(second), c.whyText.OrText(c.Why))}
+	e := response.Event{Kind: response.Dismissed, Cause: c.Event.Cause, Color: second, Reason: textFailedWitness.New(message.Color(second), c.Why)}
 	if r.Step().Kind != plan.Withdraw {
 		e.Cause = cmp.Or(e.Cause, response.OldCode)
 	}

@@ -67,13 +67,9 @@ func Of(rec *record.Record, in Input) *Timeline {
 	// Advice and verdicts depend only on the harm that the release may have caused.
 	users, bystanders := a.users()
 	t := &Timeline{
-		State: describeState(rec.State), Reason: rec.State.Why, Users: withBystanders(users, bystanders), Events: history(rec), LastChance: lastChance(rec),
+		State: describeState(rec.State), Reason: rec.Reason(), Users: withBystanders(users, bystanders), Events: history(rec), LastChance: lastChance(rec),
 	}
 	t.Steps, t.StepCount = a.numberedSteps()
-	t.ReasonText = rec.MessageOf(t.Reason)
-	if e := rec.EventOfReason(); !e.Reason.IsZero() {
-		t.ReasonText = e.Reason
-	}
 	if a.rules != nil {
 		t.Share = a.rules.Share
 		t.Traffic = describeTraffic(rec, in.Status)
@@ -156,7 +152,7 @@ func (a *account) addVerdict(t *Timeline, users Users) {
 	case isOutdated, isInDoubt && !hasFindings:
 		return
 	case a.Health != nil && !state.Over():
-		t.Verdict = a.Health.String()
+		t.Verdict = a.Health.Message()
 		if hasFindings && a.rec.Facts.Cause == nil {
 			t.Suspicion = a.rec.CauseOf(a.Health.Findings[0], a.table)
 		}
@@ -164,11 +160,7 @@ func (a *account) addVerdict(t *Timeline, users Users) {
 		isSummary := func(c record.Change) bool { return c.Status == record.Completed }
 		t.Verdict = record.LastVerdictIn(slices.DeleteFunc(slices.Clone(a.rec.Log), isSummary))
 	}
-	if strings.Contains(t.Reason, t.Verdict) {
-		t.Verdict = ""
-	}
-	t.VerdictText = a.rec.MessageOf(t.Verdict)
-	if a.Health != nil && t.VerdictText.Code() == "" {
-		t.VerdictText = a.Health.Message().OrText(t.Verdict)
+	if strings.Contains(t.Reason.String(), t.Verdict.String()) {
+		t.Verdict = message.Message{}
 	}
 }

@@ -53,7 +53,7 @@ func (r *release) try(in record.Input, why string, edits ...func(*monitor.State)
 	for _, edit := range edits {
 		edit(&watch)
 	}
-	c := r.AddVerdict(record.Change{Input: in, Why: why, By: "ann", Event: r.event}, watch, verdict.Answer{})
+	c := r.AddVerdict(record.Change{Input: in, Why: message.Text(why), By: "ann", Event: r.event}, watch, verdict.Answer{})
 	r.event = response.Event{}
 	next, err := r.After(c, &sdk.Channel{}, r.Since.Add(15*time.Second))
 	if err == nil {

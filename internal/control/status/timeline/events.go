@@ -1,6 +1,7 @@
 package timeline
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -107,12 +108,7 @@ func (r *reader) event(c record.Change) Event {
 	actor, text, detail := r.describe(c)
 	e := newEvent(c.At, actor, text)
 	e.Revision = c.Revision
-	if e.DetailText = r.account.rec.MessageOf(detail); !c.Event.Reason.IsZero() {
-		e.DetailText = c.Event.Reason
-	}
-	if e.Detail = e.DetailText.String(); c.Event.Reason.IsZero() {
-		e.Detail = detail // the message may be longer than the stored text
-	}
+	e.Detail = cmp.Or(c.Event.Reason, detail)
 	if actor == Person {
 		e.By = message.Text(c.By)
 	}
@@ -132,7 +128,7 @@ func newEvent(at time.Time, actor Actor, text message.Message) Event {
 	return e
 }
 
-func (r *reader) describe(c record.Change) (actor Actor, text message.Message, detail string) {
+func (r *reader) describe(c record.Change) (actor Actor, text, detail message.Message) {
 	if c.Event.Kind == response.Dismissed {
 		return Gate, eventDismiss.New(), c.Why
 	}
@@ -141,10 +137,10 @@ func (r *reader) describe(c record.Change) (actor Actor, text message.Message, d
 	}
 	switch c.Input {
 	case record.Done:
-		return Runner, r.describeResult(c), ""
+		return Runner, r.describeResult(c), message.Message{}
 	case record.Elapsed:
-		if c.Health == "" {
-			return Runner, eventHeld.New(), ""
+		if c.Health.IsZero() {
+			return Runner, eventHeld.New(), message.Message{}
 		}
 		return Gate, eventHeld.New(), c.Health
 	case record.Shift:
@@ -189,24 +185,24 @@ func (r *reader) describePromote(c record.Change) message.Message {
 	}
 }
 
-func describeShift(c record.Change) (actor Actor, text message.Message, detail string) {
+func describeShift(c record.Change) (actor Actor, text, detail message.Message) {
 	e := c.Event
 	_, isPlanned := approachTitles[e.Kind]
 	switch {
-	case plan.Kind(e.Kind) == plan.DeployTo && c.Why != "":
+	case plan.Kind(e.Kind) == plan.DeployTo && !c.Why.IsZero():
 		return Runner, eventDeploysAgain.New(message.Color(e.Color)), c.Why
 	case e.Kind == response.Stopped:
 		return Gate, eventStop.New(), c.Why
 	case e.Kind == response.Extended:
 		return Gate, eventExtend.New(), c.Why
 	case !e.Kind.HasShare():
-		return Gate, message.Text(c.Why), ""
+		return Gate, c.Why, message.Message{}
 	case !isPlanned:
 		return Gate, eventShift.New(message.Color(e.Color), ramp.Percent(e.Share, e.Color)), c.Why
 	case e.Reason.IsZero():
-		return Runner, shiftTitle(e), ""
+		return Runner, shiftTitle(e), message.Message{}
 	}
-	return Gate, shiftTitle(e), ""
+	return Gate, shiftTitle(e), message.Message{}
 }
 
 func (r *reader) describeFailure(c record.Change) message.Message {

@@ -47,25 +47,25 @@ func (a *account) services(health *verdict.Health, users Users) (table Services)
 	blamesLate := isOverdue(&rec, late, a.Reports, a.Now)
 	results := rec.Results(health)
 	// Two colours that fail alike pass their comparison, and a rollback or a witness outdates good news.
-	hasNoVerdict := health == nil && rec.LastVerdict() == ""
+	hasNoVerdict := health == nil && rec.LastVerdict().IsZero()
 	isInDoubt := users.Suffer() || hasNoVerdict || rec.State.IsRollback()
 	table.IsGoingBack = !rec.State.IsAbandoned && (rec.State.IsRollback() || rec.State.ReturnsFirstColor())
 	for _, name := range rec.KnownServices() {
 		row := describeService(&rec, name, results[name])
 		if note, isWrong := wrong[name]; isWrong {
-			row.IsInTrouble, row.NoteText = true, note
+			row.IsInTrouble, row.Note = true, note
 		} else if slices.Contains(late, name) {
 			row.IsInTrouble = row.IsInTrouble || blamesLate
-			row.NoteText = noteNotStarted.New(message.Color(rec.Step().Color))
+			row.Note = noteNotStarted.New(message.Color(rec.Step().Color))
 		}
 		if row.Verdict == verdict.Healthy && isInDoubt {
 			row.Verdict = verdict.Undecided
 		}
 		// On the way back, displays show the old version last, where a bad verdict would seem to be about it.
 		if table.IsGoingBack && row.IsChanged && row.To != "" && (row.Verdict == verdict.Worse || row.Verdict == verdict.Different) {
-			row.NoteText = message.Join(row.NoteText, noteVerdictOf.New(row.To))
+			row.Note = message.Join(row.Note, noteVerdictOf.New(row.To))
 		}
-		if row.Note = row.NoteText.String(); row.IsChanged || row.Note != "" {
+		if row.IsChanged || !row.Note.IsZero() {
 			table.Rows = append(table.Rows, row)
 		} else {
 			table.Unchanged = append(table.Unchanged, name)
@@ -89,7 +89,7 @@ func urgency(row Service, result record.Result) int {
 		return 3
 	case row.Failing.Count() > 0:
 		return 2
-	case row.Note != "", row.Verdict == verdict.Untried:
+	case !row.Note.IsZero(), row.Verdict == verdict.Untried:
 		return 1
 	}
 	return 0
@@ -107,32 +107,32 @@ func describeService(rec *record.Record, name string, result record.Result) Serv
 	isAmended := wasChanged && replaced != c.To
 	switch p := rec.ParsedPlan(); {
 	case c.IsRemoved:
-		row.NoteText = noteRemoved.New()
+		row.Note = noteRemoved.New()
 	case c.IsNew:
-		row.NoteText = noteNew.New()
+		row.Note = noteNew.New()
 	case slices.Contains(p.Add, name):
-		row.NoteText = noteJoins.New()
+		row.Note = noteJoins.New()
 	case !c.IsChanged && rec.IsPatched(name):
-		row.From, row.NoteText = before, notePatched.New()
+		row.From, row.Note = before, notePatched.New()
 	case isAmended && !p.Deploys(name) && replaced != "":
-		row.NoteText = noteLeavesVersion.New(replaced)
+		row.Note = noteLeavesVersion.New(replaced)
 	case isAmended && !p.Deploys(name):
-		row.NoteText = noteLeaves.New()
+		row.Note = noteLeaves.New()
 	case c.IsChanged && c.To == "":
-		row.NoteText = noteByScript.New()
+		row.Note = noteByScript.New()
 	case isAmended && replaced != "":
-		row.NoteText = noteReplaces.New(replaced)
+		row.Note = noteReplaces.New(replaced)
 	case !c.IsChanged && row.IsChanged:
-		row.NoteText = noteConfigured.New()
+		row.Note = noteConfigured.New()
 	case !c.IsChanged && row.IsInTrouble:
-		row.NoteText = noteUnchanged.New()
+		row.Note = noteUnchanged.New()
 	}
-	row.NoteText = message.Join(row.NoteText, describeSameProgram(rec, name))
+	row.Note = message.Join(row.Note, describeSameProgram(rec, name))
 	if result.IsOnlyTested && row.IsChanged {
-		row.NoteText = message.Join(row.NoteText, noteOnlyTested.New())
+		row.Note = message.Join(row.Note, noteOnlyTested.New())
 	}
 	if result.IsPassedOn {
-		row.NoteText = message.Join(row.NoteText, notePassesOn.New())
+		row.Note = message.Join(row.Note, notePassesOn.New())
 	}
 	return row
 }

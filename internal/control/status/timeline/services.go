@@ -37,9 +37,8 @@ type Service struct {
 	// those that have only failed there. Both are empty after an abort or a rollback.
 	Untried Operations `json:"untried,omitzero"`
 	Failing Operations `json:"failing,omitzero"`
-	// Note says what the versions do not show, and NoteText is its form that the panel translates.
-	Note     string          `json:"note,omitempty"`
-	NoteText message.Message `json:"-"`
+	// Note says what the versions do not show.
+	Note message.Message `json:"note,omitzero"`
 	// IsInTrouble means that the service has a finding, or has kept a deployment from ending.
 	IsInTrouble bool `json:"trouble,omitempty"`
 }

@@ -54,8 +54,7 @@ func newSuspicion(rec *record.Record, f verdict.Finding, table counts.Table, now
 	if f.IsOfBystander {
 		text = message.Join(text, textOfBystander.New())
 	}
-	s := record.Suspicion{At: now, Figures: record.TruncateReason(text.String())}
-	s.Text = text.OrText(s.Figures).Coded()
+	s := record.Suspicion{At: now, Figures: text.Redact(record.TruncateReason)}
 	if c := rec.CauseOf(f, table); c != nil && len(c.Examples) > 0 {
 		s.Example = &c.Examples[0]
 	}
@@ -63,7 +62,7 @@ func newSuspicion(rec *record.Record, f verdict.Finding, table counts.Table, now
 }
 
 func suspicionEvent(s record.Suspicion) Event {
-	text := eventSuspicion.New(s.Text.OrText(s.Figures))
+	text := eventSuspicion.New(s.Figures)
 	if s.Example != nil {
 		text = message.Join(text, eventExample.New(s.Example.Text()))
 	}

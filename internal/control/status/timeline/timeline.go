@@ -41,9 +41,7 @@ type Input struct {
 type Timeline struct {
 	// State completes the sentence "the release is", and Reason says why it has stopped or turned back.
 	State  message.Message
-	Reason string
-	// ReasonText is Reason in the form that the panel translates.
-	ReasonText message.Message
+	Reason message.Message
 	// Steps has the past, the present and the coming steps. In a rollback, they are those of the rollback.
 	Steps []Step
 	// StepCount is the highest number of a step in the plan, or in the rollback.
@@ -66,10 +64,8 @@ type Timeline struct {
 	Users   Users
 	// Services says from which version to which each service goes, and how it does.
 	Services Services
-	// Verdict is the verdict on the new code. It is "" if Reason has it, or if it is outdated or would mislead.
-	Verdict string
-	// VerdictText is Verdict in the form that the panel translates.
-	VerdictText message.Message
+	// Verdict is the verdict on the new code. It is zero if Reason has it, or if it is outdated or would mislead.
+	Verdict message.Message
 	// Health is [Input.Health], but calls nothing healthy while users suffer.
 	Health *verdict.Health
 	// Suspicion is the operation behind the first finding of Health, with some of its requests. It is nil without a
@@ -175,19 +171,17 @@ type Event struct {
 	// By names the actor: the gate, the runner, or the name of the person.
 	By     message.Message
 	Text   message.Message
-	Detail string // the stored reason or verdict, in English
-	// DetailText is Detail in the form that the panel translates.
-	DetailText message.Message
+	Detail message.Message // the stored reason or verdict
 	// Users is set if the event is a change in how users fare.
 	Users Welfare
 }
 
 // String returns the text with its detail.
 func (e Event) String() string {
-	if e.Detail == "" {
+	if e.Detail.IsZero() {
 		return e.Text.String()
 	}
-	return e.Text.String() + ": " + e.Detail
+	return e.Text.String() + ": " + e.Detail.String()
 }
 
 // Actor is the cause of an event.

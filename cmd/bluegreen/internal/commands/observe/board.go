@@ -55,7 +55,7 @@ func summarizeRelease(b *status.Board) []string {
 			parts = append(parts, label+" "+status.OneLine(text))
 		}
 	}
-	add("because", t.Reason)
+	add("because", t.Reason.String())
 	add("waiting:", b.WaitsFor.String())
 	add("users:", strings.ReplaceAll(string(t.Users.State), "-", " "))
 	add("next:", t.Next.Text(b.Channel.Name))
@@ -112,8 +112,8 @@ func writeEvents(out io.Writer, t *timeline.Timeline) {
 	fmt.Fprintln(out, "\nEvents")
 	log := printer.Log{Out: out}
 	for _, e := range t.Events[max(0, len(t.Events)-maxShownEvents):] {
-		if strings.HasSuffix(t.Reason, e.Detail) {
-			e.Detail = ""
+		if strings.HasSuffix(t.Reason.String(), e.Detail.String()) {
+			e.Detail = message.Message{}
 		}
 		log.WriteEvent(e)
 	}

@@ -100,7 +100,7 @@ func printHistory(ctx context.Context, out *printer.Printer, s *store.Store, cha
 	out.Printf("\nrelease %s\n", rec.Release())
 	rows = [][]string{{"AT", "BY", "COMMAND", "AT STEP", "NEW STATUS", "WHY"}}
 	for _, c := range rec.Log {
-		rows = append(rows, []string{message.Stamp(c.At), c.By, string(c.Input), c.Step, string(c.Status), c.Why})
+		rows = append(rows, []string{message.Stamp(c.At), c.By, string(c.Input), c.Step, string(c.Status), c.Why.String()})
 	}
 	printer.WriteTable(out.Stdout, rows)
 	return nil

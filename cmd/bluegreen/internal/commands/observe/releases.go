@@ -51,7 +51,7 @@ func printReleases(out *printer.Printer, channel string, all []record.Summary) e
 		if !s.Ended.IsZero() {
 			duration = s.Ended.Sub(s.Began).Round(time.Second).String()
 		}
-		rows = append(rows, []string{s.Release, status.ResultText(s), message.Stamp(s.Began), duration, printer.DashIfEmpty(status.OneLine(s.By)), status.OneLine(s.Why)})
+		rows = append(rows, []string{s.Release, status.ResultText(s), message.Stamp(s.Began), duration, printer.DashIfEmpty(status.OneLine(s.By)), status.OneLine(s.Why.String())})
 	}
 	printer.WriteTable(out.Stdout, rows)
 	return nil

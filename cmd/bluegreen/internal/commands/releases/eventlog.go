@@ -37,8 +37,8 @@ func (l *eventLog) logEvent(e timeline.Event) {
 	if e.Users != timeline.Unknown {
 		l.areUsersHurt = e.Users == timeline.Worse
 	}
-	if e.Detail != "" {
-		l.lastDetail = e.Detail
+	if !e.Detail.IsZero() {
+		l.lastDetail = e.Detail.String()
 	}
 	l.log.WriteEvent(e)
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/release"
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -223,10 +224,10 @@ func (r *rollback) shiftByHand(ctx context.Context, st *store.Status) error {
 	}
 	p := &release.RollbackPreview{
 		Aborts: true, Lead: color, Actions: []string{fmt.Sprintf("shift all traffic to %s, which has the old code", color.Other())},
-		Warnings: []string{fmt.Sprintf("this release has no plan; deploy the old code to %s yourself, then run open, share and finish", color)},
+		Warnings: []message.Message{message.Text(fmt.Sprintf("this release has no plan; deploy the old code to %s yourself, then run open, share and finish", color))},
 	}
 	if st.Channel.StageOf(color.Other()) == sdk.Out {
-		p.Warnings = append(p.Warnings, fmt.Sprintf("no process of %s has the new code yet; if you have begun to deploy it, stop that now", color.Other()))
+		p.Warnings = append(p.Warnings, message.Text(fmt.Sprintf("no process of %s has the new code yet; if you have begun to deploy it, stop that now", color.Other())))
 	}
 	if err := r.printPreview(p); err != nil || r.isDryRun {
 		return err

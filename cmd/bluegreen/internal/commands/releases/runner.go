@@ -17,6 +17,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/control/status/timeline"
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/rocketmq/handover"
 )
 
@@ -121,8 +122,8 @@ func (r *runner) runToEnd(ctx context.Context, s *store.Store, releases *release
 	if b.Release.Revision != rec.Revision { // the exit code is that of the stop, whatever operators have done since
 		b = boardOfRecord(rec)
 	}
-	if r.events.hasSaid(b.Timeline.Reason) {
-		b.Timeline.Reason = ""
+	if r.events.hasSaid(b.Timeline.Reason.String()) {
+		b.Timeline.Reason = message.Message{}
 	}
 	return printRelease(r.client.Out, b, r.events.isVerbose)
 }

@@ -18,7 +18,7 @@ func TestReasonsKeepTheirCodesInTheDocument(t *testing.T) {
 			t.Fatal(err)
 		}
 		why := textWithConfig.New("order.yaml", message.Text(output))
-		failed, err := Begun(p, text, "").After(WithReason(Change{Input: Fail}, why), &sdk.Channel{}, time.Unix(1, 0))
+		failed, err := Begun(p, text, "").After(Change{Input: Fail, Why: why, Health: why}, &sdk.Channel{}, time.Unix(1, 0))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -30,8 +30,13 @@ func TestReasonsKeepTheirCodesInTheDocument(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := read.MessageOf(read.State.Why); (got == why) != hasCode {
-			t.Errorf("%.20s: got %#v, want its code: %v", output, got, hasCode)
+		for _, got := range []message.Message{read.Reason(), read.Log[0].Why, read.Log[0].Health} {
+			if (got.Whole() == why) != hasCode || got.String() != TruncateReason(why.String()) {
+				t.Errorf("%.20s: got %#v, want the stored text, and its code: %v", output, got, hasCode)
+			}
+		}
+		if again, err := read.Render(); err != nil || again != document {
+			t.Errorf("%.20s: the next write has %v\n%s\nwant\n%s", output, err, again, document)
 		}
 	}
 }
