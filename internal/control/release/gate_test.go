@@ -8,10 +8,22 @@ import (
 	"testing"
 
 	"github.com/bluegreen-go/bluegreen/internal/control/plan"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/gates"
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/control/verdict"
 	"github.com/bluegreen-go/bluegreen/internal/message"
 )
+
+// checker gives the answers of all gates except health.
+type checker interface {
+	Check(ctx context.Context, g *plan.Gate, s verdict.Subject) verdict.Answer
+}
+
+func withChecker(c checker) Option {
+	return optionFunc(func(r *Runner) {
+		r.fakeGates = func(g *gates.Gates) { g.Evaluate, g.MissingCommand = c.Check, nil }
+	})
+}
 
 // scriptedChecker is a checker that returns the given verdicts first and passes afterwards.
 type scriptedChecker struct {
@@ -39,7 +51,7 @@ func runWithChecker(t *testing.T, w *testCluster, a *scriptedChecker) (rec *reco
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	r := w.newRunner(WithChecker(a), WithObserver(func(c record.Change) {
+	r := w.newRunner(withChecker(a), WithObserver(func(c record.Change) {
 		seen = append(seen, c)
 		if c.Status == record.Aborted || c.Status == record.Failed {
 			cancel()

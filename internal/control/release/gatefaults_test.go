@@ -70,7 +70,7 @@ func TestPolicyDecidesWhenGateHasNoAnswer(t *testing.T) {
 	} {
 		withCluster(t, func(t *testing.T, w *testCluster) {
 			a := &scriptedChecker{verdictsByGate: map[string][]verdict.Verdict{"errors": tt.answers}}
-			rec, seen := runUntilStatus(t, w, shopPlan+"gates: [{name: errors, command: none, "+tt.policy+"}]\n", tt.want, WithChecker(a))
+			rec, seen := runUntilStatus(t, w, shopPlan+"gates: [{name: errors, command: none, "+tt.policy+"}]\n", tt.want, withChecker(a))
 			if rec.State.Status != tt.want {
 				t.Errorf("%s: ended as %+v, want %s", name, rec.State, tt.want)
 			}
@@ -96,7 +96,7 @@ func (slowChecker) Check(ctx context.Context, g *plan.Gate, _ verdict.Subject) v
 func TestSlowGateDoesNotDelayAbort(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *testCluster) {
 		said := make(chan error, 1)
-		r := w.newRunner(WithChecker(slowChecker{}), WithObserver(func(c record.Change) {
+		r := w.newRunner(withChecker(slowChecker{}), WithObserver(func(c record.Change) {
 			if c.Status == record.Holding {
 				go func() {
 					<-time.After(time.Second)
@@ -298,7 +298,7 @@ func TestWarmUpGateDelaysTraffic(t *testing.T) {
 func TestGateFailsWhileDraining(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *testCluster) {
 		a := &scriptedChecker{verdictsByGate: map[string][]verdict.Verdict{"errors": {verdict.Fails}}}
-		rec, _ := runUntilStatus(t, w, shopPlan+"gates: [{name: errors, command: none, in: [draining]}]\n", record.Failed, WithChecker(a))
+		rec, _ := runUntilStatus(t, w, shopPlan+"gates: [{name: errors, command: none, in: [draining]}]\n", record.Failed, withChecker(a))
 		if rec.State.Status != record.Failed || !strings.HasSuffix(w.formatPublishedStates(), "active 1:3 full:full") {
 			t.Errorf("ended as %+v, published\n%s", rec.State, w.formatPublishedStates())
 		}

@@ -53,9 +53,10 @@ func (r *Runner) newSession(channel string) *session {
 	s.Store = r.store.With(store.WithRetryTimeout(unlimited))
 	s.Lease = lease.New(s.Store, channel, r.author, r.log, r.pollInterval)
 	s.Store = s.Store.With(store.WithObserver(s.Lease.RecordEvent))
-	s.Gates = gates.New(s.Client, r.checker, s.observeGate)
-	if r.checker == nil {
-		s.Gates.MissingCommand = s.MissingGateCommand
+	s.Gates = gates.New(s.Client, s.observeGate)
+	s.Gates.MissingCommand = s.MissingGateCommand
+	if r.fakeGates != nil {
+		r.fakeGates(s.Gates)
 	}
 	s.Notifier = r.newNotifier(s.Client)
 	if r.controller != nil {

@@ -100,7 +100,7 @@ func TestOldCodeOnTheNewColourStopsTheRelease(t *testing.T) {
 func TestVersionChangesBetweenDeploymentAndOpen(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *testCluster) {
 		text := strings.Replace(shopPlan, "warm: 10s", "warm: 10s, version: v2", 1) + "gates: [{name: warm, warmUp: {uptime: 1s}}]\n"
-		rec, _ := runUntilStatus(t, w, text, record.Failed, WithChecker(checkerFunc(func(s verdict.Subject) {
+		rec, _ := runUntilStatus(t, w, text, record.Failed, withChecker(checkerFunc(func(s verdict.Subject) {
 			if s.Step == "open blue" {
 				w.restartWithVersion("order", sdk.Blue, "v1")
 			}

@@ -21,10 +21,10 @@ import (
 type Runner struct {
 	store            *store.Store
 	author           string
-	deployer         steps.Deployer  // nil: as the plan configures
-	controller       Controller      // nil: see [WithController]
-	checker          gates.Checker   // nil: [verdict.Evaluator]
-	migrate          steps.Migration // nil: see [WithMigration]
+	deployer         steps.Deployer     // nil: as the plan configures
+	controller       Controller         // nil: see [WithController]
+	fakeGates        func(*gates.Gates) // nil except in tests
+	migrate          steps.Migration    // nil: see [WithMigration]
 	gateObserver     func(gates.GateResult)
 	pollInterval     time.Duration
 	changeObserver   func(record.Change)
@@ -90,7 +90,7 @@ func WithDeployer(d steps.Deployer) Option { return optionFunc(func(r *Runner) {
 
 // WithCommands sets the commands that the runner may execute. Without this option, it has those of the plans that it
 // has begun itself. At a step that needs another command, [Runner.Run] waits and tells people, and still watches and
-// aborts. A receiver whose variables were not given gets no messages. A [steps.Deployer] or a [gates.Checker] needs no command.
+// aborts. A receiver whose variables were not given gets no messages. A [steps.Deployer] needs no command.
 func WithCommands(commands *given.Set) Option {
 	return optionFunc(func(r *Runner) { r.commands, r.addsOwnPlans = commands, false })
 }
@@ -123,9 +123,6 @@ func WithEventObserver(f func(timeline.Event)) Option {
 // WithFailFast makes [Runner.Run] return when the release is aborted or has failed, instead of
 // waiting for an operator. Its error is then nil, and the [record.State] of its record has the status and the reason.
 func WithFailFast(on bool) Option { return optionFunc(func(r *Runner) { r.failsFast = on }) }
-
-// WithChecker replaces the [gates.Checker] that evaluates gates. One run never calls it concurrently.
-func WithChecker(c gates.Checker) Option { return optionFunc(func(r *Runner) { r.checker = c }) }
 
 // WithGateObserver sets a function that is called when the answer of a gate differs from its
 // previous answer in the same step. Calls are never concurrent.

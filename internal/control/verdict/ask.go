@@ -8,7 +8,6 @@ import (
 	"net/http"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/prometheus/common/model"
@@ -47,21 +46,15 @@ type Subject struct {
 	Pace compare.Pace
 }
 
-// Evaluator evaluates gates. Its methods are safe for concurrent use.
+// Evaluator evaluates all gates except those with [plan.Health], which need [Monitor.Check]. Its methods are safe for
+// concurrent use.
 type Evaluator struct {
-	// Agents returns the reports of the processes.
-	Agents func(ctx context.Context) ([]sdk.Report, error)
-	// CompleteReports replaces Agents for all gates except health, which counts missing processes
-	// itself. It returns an error while reports are missing that may come back. It may be nil.
-	CompleteReports func(ctx context.Context, channel string) ([]sdk.Report, error)
+	// Reports returns the reports of the processes. It returns an error while reports are missing that may come back.
+	Reports func(ctx context.Context, channel string) ([]sdk.Report, error)
 	// Document returns the published document of a channel.
 	Document func(ctx context.Context, channel string) (*sdk.Channel, error)
 	// Client sends the HTTP requests; nil: [http.DefaultClient].
 	Client *http.Client
-	// Load returns a document of the rules' store, see [Monitor.Judge]; nil: crashes are not counted.
-	Load func(ctx context.Context, dataID string) (string, error)
-
-	monitors sync.Map // by channel: *Monitor
 }
 
 // Check evaluates a gate and returns its answer. It returns early when ctx ends.
@@ -89,8 +82,6 @@ func (k *Evaluator) checkCondition(ctx context.Context, sender outbound.Client, 
 		return k.checkHeadroom(ctx, c, s)
 	case *plan.Split:
 		return k.checkSplit(ctx, c, s)
-	case *plan.Health:
-		return k.checkHealth(ctx, c, s)
 	case *plan.WarmUp:
 		return k.checkWarmUp(ctx, sender, c, s)
 	case *plan.Score:
@@ -136,11 +127,7 @@ func (k *Evaluator) checkScore(ctx context.Context, sender outbound.Client, scor
 }
 
 func (k *Evaluator) evaluateReports(ctx context.Context, channel string, evaluate func([]sdk.Report) Answer) Answer {
-	read := k.Agents
-	if k.CompleteReports != nil {
-		read = func(ctx context.Context) ([]sdk.Report, error) { return k.CompleteReports(ctx, channel) }
-	}
-	reports, err := read(ctx)
+	reports, err := k.Reports(ctx, channel)
 	if err != nil {
 		return incompleteDataAnswer(fmt.Errorf("agents: %w", err))
 	}

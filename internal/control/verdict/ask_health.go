@@ -6,10 +6,11 @@ import (
 	"slices"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/control/fleet/counts"
 	"github.com/bluegreen-go/bluegreen/internal/control/fleet/reporting"
 	"github.com/bluegreen-go/bluegreen/internal/control/plan"
 	"github.com/bluegreen-go/bluegreen/internal/message"
-	"github.com/bluegreen-go/bluegreen/internal/report/reportread"
+	"github.com/bluegreen-go/bluegreen/internal/message/secret"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -31,20 +32,26 @@ const (
 	Acceptable
 )
 
-func (k *Evaluator) checkHealth(ctx context.Context, settings *plan.Health, s Subject) (a Answer) {
-	ch, err := k.Document(ctx, s.Channel)
-	if err != nil {
-		return checkErrorAnswer(err)
-	}
-	scope := reporting.ScopeOf(ch)
-	reports, unreadable := scope.Select(k.Agents(reportread.WithSelection(ctx, scope.Includes)))
+// Reading is one read of the rules and the reports.
+type Reading struct {
+	Rules   *sdk.Channel
+	Reports []sdk.Report
+	// Counts is the table of Reports. The verdict, the baseline and the search for a cause share it.
+	Counts     counts.Table
+	Unreadable error // why some or all reports are missing
+}
+
+// Check returns the answer of a gate with [plan.Health] on what the caller has read. load is the argument of
+// [Monitor.Judge].
+func (m *Monitor) Check(ctx context.Context, settings *plan.Health, s Subject, r Reading, load func(ctx context.Context, dataID string) (string, error)) (a Answer) {
+	defer func() { a.Text = a.Text.Redact(secret.Hide) }()
+	ch := r.Rules
+	reports, unreadable := reporting.ScopeOf(ch).Select(r.Reports, r.Unreadable)
 	t := Trial{
-		Channel: ch, New: s.Color, Settings: settings, Reports: reports, Now: time.Now(), pace: s.Pace,
+		Channel: ch, New: s.Color, Settings: settings, Reports: reports, Now: time.Now(), pace: s.Pace, counts: r.Counts,
 		Accepted: s.Accepted, Overload: s.Overload, Unchanged: s.Unchanged, Bystanders: s.Bystanders, isFinal: s.Need == Final, precedesAcceptance: s.Need == Acceptable,
 	}
-	known, _ := k.monitors.LoadOrStore(s.Channel, &Monitor{})
-	m := known.(*Monitor)
-	h := m.Judge(ctx, t, unreadable, k.Load)
+	h := m.Judge(ctx, t, unreadable, load)
 	switch {
 	case h != nil && h.State == Worse:
 		a = newAnswer(Fails, h.Message())

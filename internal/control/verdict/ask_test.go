@@ -131,7 +131,7 @@ func TestEachKindOfGateGivesItsVerdict(t *testing.T) {
 		{"score", score, Passes, "scores 0.50"},
 		{"nothing", plan.Gate{Name: "n"}, Fails, "has no condition"},
 	} {
-		asker := &Evaluator{Agents: func(context.Context) ([]sdk.Report, error) {
+		asker := &Evaluator{Reports: func(context.Context, string) ([]sdk.Report, error) {
 			return []sdk.Report{{Identity: sdk.Identity{Service: "order", Color: sdk.Blue, Host: "h1"}}, {Identity: sdk.Identity{Service: "order", Color: sdk.Green, Host: "h2"}}}, nil
 		}}
 		limit := time.Minute
@@ -148,7 +148,7 @@ func TestEachKindOfGateGivesItsVerdict(t *testing.T) {
 }
 
 func TestUnreadableReportsGiveNoAnswer(t *testing.T) {
-	asker := &Evaluator{Agents: func(context.Context) ([]sdk.Report, error) { return nil, errors.New("no answer") }}
+	asker := &Evaluator{Reports: func(context.Context, string) ([]sdk.Report, error) { return nil, errors.New("no answer") }}
 	for name, g := range map[string]plan.Gate{
 		"headroom": {Headroom: &plan.Headroom{}}, "logs": {ErrorLogs: &plan.ErrorLogs{Max: new(1.0)}}, "warm-up": {WarmUp: &plan.WarmUp{Uptime: time.Second}},
 	} {

@@ -20,7 +20,7 @@ func TestGatesTakeCredentialsFromTheEnvironment(t *testing.T) {
 		_, _ = w.Write([]byte(`{"status":"success","data":{"resultType":"scalar","result":[1,"1"]}}`))
 	}))
 	defer server.Close()
-	k := &Evaluator{Agents: func(context.Context) ([]sdk.Report, error) { return nil, nil }}
+	k := &Evaluator{Reports: func(context.Context, string) ([]sdk.Report, error) { return nil, nil }}
 	query := &plan.Query{Address: server.URL, Query: "up", Min: new(1.0)}
 	for _, g := range []plan.Gate{
 		{Name: "url", URL: server.URL},

@@ -38,6 +38,7 @@ type Trial struct {
 	// findings are never [Worse].
 	Bystanders []string
 
+	counts             counts.Table // of Reports, if the caller has read it
 	pace               compare.Pace
 	isFinal            bool // the old code is about to go
 	precedesAcceptance bool // an operator is about to accept the new code
@@ -55,11 +56,13 @@ type Span struct{ From, Until time.Time }
 //
 // Judge knows only the present share, so intervals before the last publish can raise a suspicion but prove nothing.
 // A [Monitor] also knows the earlier shares.
-func Judge(t Trial) *Health { return t.judge(counts.Read(t.Channel.Name, t.Reports)) }
-
-func (t *Trial) judge(table counts.Table) *Health {
+func Judge(t Trial) *Health {
 	if !t.Channel.IsActive() {
 		return nil
+	}
+	table := t.counts
+	if len(table.Reports) != len(t.Reports) { // there is none, or it includes unrelated services
+		table = counts.Read(t.Channel.Name, t.Reports)
 	}
 	fleet := aggregate.Read(t.Channel, t.New, table, t.Now, t.histories)
 	if fleet == nil {

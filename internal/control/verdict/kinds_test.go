@@ -15,14 +15,14 @@ import (
 func TestEveryGateKindIsEvaluated(t *testing.T) {
 	unavailable := errors.New("unavailable")
 	k := &Evaluator{
-		Agents:   func(context.Context) ([]sdk.Report, error) { return nil, unavailable },
+		Reports:  func(context.Context, string) ([]sdk.Report, error) { return nil, unavailable },
 		Document: func(context.Context, string) (*sdk.Channel, error) { return nil, unavailable },
 	}
 	ended, cancel := context.WithCancel(t.Context())
 	cancel()
 	gates := []plan.Gate{{Name: "Command", Command: "true"}, {Name: "URL", URL: "http://127.0.0.1:1"}}
 	for f := range reflect.TypeFor[plan.Gate]().Fields() {
-		if f.Type.Kind() == reflect.Pointer {
+		if f.Type.Kind() == reflect.Pointer && f.Name != "Health" { // a Monitor checks that one
 			g := plan.Gate{Name: f.Name}
 			reflect.ValueOf(&g).Elem().FieldByIndex(f.Index).Set(reflect.New(f.Type.Elem()))
 			gates = append(gates, g)

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/control/fleet"
-	"github.com/bluegreen-go/bluegreen/internal/control/fleet/counts"
 	"github.com/bluegreen-go/bluegreen/internal/control/fleet/reporting"
 	"github.com/bluegreen-go/bluegreen/internal/control/verdict/aggregate"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -89,7 +88,7 @@ func (m *Monitor) Judge(ctx context.Context, t Trial, unreadable error, load fun
 		t.Crashes = m.countCrashes()
 	}
 	t.shares = m.shares.timeline
-	return t.judge(counts.ReadShared(ctx, t.Channel.Name, t.Reports))
+	return Judge(t)
 }
 
 // unexplainedExits returns the boot IDs of the missing processes that have not announced their end.

@@ -12,7 +12,6 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/verdict/baseline"
 	"github.com/bluegreen-go/bluegreen/internal/control/verdict/finding"
 	"github.com/bluegreen-go/bluegreen/internal/control/verdict/measure"
-	"github.com/bluegreen-go/bluegreen/internal/control/verdict/retest"
 	"github.com/bluegreen-go/bluegreen/internal/control/verdict/stats"
 	"github.com/bluegreen-go/bluegreen/internal/test/fleetsim"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -58,8 +57,8 @@ func (r *simulatedRunner) respond(o measure.Observation) bool {
 		{Kind: finding.Worse, Evidence: stats.Certain}:              h.State == Worse,
 		{Kind: finding.Different}:                                   h.State == Different,
 		{Kind: finding.FailsPlainly, Symptom: finding.Failures}:     h.FailsPlainly,
-		{Kind: finding.WorseThanEarlier, Symptom: finding.Failures}: h.RetestPercent == retest.ForFailures,
-		{Kind: finding.WorseThanEarlier, Symptom: finding.Slowness}: h.RetestPercent == retest.ForSlowness,
+		{Kind: finding.WorseThanEarlier, Symptom: finding.Failures}: h.Retest == finding.Failures,
+		{Kind: finding.WorseThanEarlier, Symptom: finding.Slowness}: h.Retest == finding.Slowness,
 	} {
 		if exists {
 			o.Verdict = append(o.Verdict, f)

@@ -9,6 +9,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/verdict/aggregate"
 	"github.com/bluegreen-go/bluegreen/internal/control/verdict/compare"
 	"github.com/bluegreen-go/bluegreen/internal/control/verdict/decide"
+	"github.com/bluegreen-go/bluegreen/internal/control/verdict/finding"
+	"github.com/bluegreen-go/bluegreen/internal/control/verdict/retest"
 	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/report/outcome"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -41,9 +43,10 @@ type Health struct {
 	Findings []Finding `json:"findings,omitempty"`
 	// Notes lists the differences that stop nothing, such as a slow host or an accepted finding.
 	Notes []Finding `json:"notes,omitempty"`
-	// RetestPercent, if it is above 0, is the share that the old code needs to test a suspicion that
-	// rests on its past.
-	RetestPercent int `json:"retestPercent,omitempty"`
+	// Retest is the symptom of a suspicion that rests on the past of the old code; 0 if there is none. The old code then
+	// needs requests again. RetestPercent is the usual share for that, for display.
+	Retest        finding.Symptom `json:"-"`
+	RetestPercent int             `json:"retestPercent,omitempty"`
 	// FailsPlainly means that a tenth or more of a service's requests seem to fail, although there is no proof yet.
 	FailsPlainly bool `json:"failsPlainly,omitempty"`
 	// ReportedUntil is the time up to which all processes have reported their requests.
@@ -84,7 +87,8 @@ func severity(s State) int { return slices.Index([]State{Undecided, Different, W
 // newHealth returns the public form of a decision, and says how much evidence it has.
 func newHealth(fleet *aggregate.Fleet, tests *compare.Result, explained []compare.Signal, d decide.Decision) *Health {
 	h := &Health{
-		New: fleet.New, Services: map[string]State{}, ByKey: fleet.Channel.Key != "", ReportedUntil: fleet.ReportedUntil, RetestPercent: d.RetestPercent,
+		New: fleet.New, Services: map[string]State{}, ByKey: fleet.Channel.Key != "", ReportedUntil: fleet.ReportedUntil,
+		Retest: d.Retest, RetestPercent: retest.PercentFor(d.Retest),
 		Findings: newFindings(d.Findings, stateOfDecision[d.State], fleet.New), Notes: newFindings(d.Notes, Different, fleet.New),
 	}
 	h.addOperations(tests.Coverage)

@@ -7,7 +7,6 @@
 package counts
 
 import (
-	"context"
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/report/outcome"
@@ -82,20 +81,3 @@ const ReportDelay = 3 * time.Second
 
 // MaxAge returns the age from which on a history shows that its process has counted nothing since, or is unreachable.
 func MaxAge(h *outcome.History) time.Duration { return h.MaxReportInterval + ReportDelay }
-
-type tableKey struct{}
-
-// Share offers a table to the calls of [ReadShared] with the returned context. So the table passes through the
-// public interface of a gate, which has only reports.
-func Share(ctx context.Context, t Table) context.Context {
-	return context.WithValue(ctx, tableKey{}, t)
-}
-
-// ReadShared is like [Read], but returns the table of the context if that was read from the same slice.
-func ReadShared(ctx context.Context, channel string, reports []sdk.Report) Table {
-	t, _ := ctx.Value(tableKey{}).(Table)
-	if len(reports) > 0 && len(t.Reports) == len(reports) && &t.Reports[0] == &reports[0] {
-		return t
-	}
-	return Read(channel, reports)
-}

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/control/fleet"
-	"github.com/bluegreen-go/bluegreen/internal/control/fleet/counts"
 	"github.com/bluegreen-go/bluegreen/internal/control/release/clock"
 	"github.com/bluegreen-go/bluegreen/internal/control/release/gates"
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
@@ -63,10 +62,8 @@ type Snapshot struct {
 
 // Fleet has the rules, the reports, and what follows from them.
 type Fleet struct {
-	gates.Reading // Rules is nil if they cannot be read
+	verdict.Reading // Rules is nil if they cannot be read
 
-	// Counts is the table of the reports, for the verdict, the baseline and the search for a cause.
-	Counts      counts.Table
 	PublishedAt time.Time // of the rules, by the clock of this process
 	// UnreadableFor is how long reports have been unreadable in the present task, without waits for the backend.
 	UnreadableFor time.Duration

@@ -9,9 +9,9 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/fleet"
 	"github.com/bluegreen-go/bluegreen/internal/control/plan"
 	"github.com/bluegreen-go/bluegreen/internal/control/release/clock"
-	"github.com/bluegreen-go/bluegreen/internal/control/release/gates"
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/control/response"
+	"github.com/bluegreen-go/bluegreen/internal/control/verdict"
 	"github.com/bluegreen-go/bluegreen/internal/control/verdict/finding"
 	"github.com/bluegreen-go/bluegreen/internal/test/leakcheck"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -37,7 +37,7 @@ func TestFirstAcceptedInputDecides(t *testing.T) {
 	down := func(c sdk.Color) []fleet.Blocker {
 		return []fleet.Blocker{{Kind: fleet.KindDown, Service: "order", Color: c}}
 	}
-	unreadable := gates.Reading{Unreadable: errors.New("no answer")}
+	unreadable := verdict.Reading{Unreadable: errors.New("no answer")}
 	for name, tt := range map[string]struct {
 		status    record.Status
 		isChanged bool

@@ -17,12 +17,6 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// Checker evaluates gates. The default is a [verdict.Evaluator].
-type Checker interface {
-	// Check returns the gate's answer. It returns early when ctx ends.
-	Check(ctx context.Context, g *plan.Gate, s verdict.Subject) verdict.Answer
-}
-
 // GateResult is one answer of a gate, for display.
 type GateResult struct {
 	Gate   string
@@ -76,62 +70,31 @@ type Gates struct {
 	// for that gate without a limit. It may be nil.
 	MissingCommand func(ctx context.Context, rec *record.Record, g *plan.Gate, waited time.Duration) string
 
+	// Evaluate returns the answer of a gate without [plan.Health]. It returns early when ctx ends. Only tests replace it.
+	Evaluate func(ctx context.Context, g *plan.Gate, s verdict.Subject) verdict.Answer
+
 	client  recordstore.Client
-	checker Checker
-	turn    chan struct{}      // held during each call of a checker of the user; nil without one
-	health  *verdict.Evaluator // reads only the present argument of [Gates.CheckHealth]
-	reading Reading
+	monitor verdict.Monitor
 
 	mu       sync.Mutex
 	observer func(GateResult)
 }
 
-// Reading is one read of the rules and the reports.
-type Reading struct {
-	Rules      *sdk.Channel
-	Reports    []sdk.Report
-	Unreadable error // why some or all reports are missing
+// New returns the gates of a run. Calls of observer are never concurrent.
+func New(c recordstore.Client, observer func(GateResult)) *Gates {
+	evaluator := &verdict.Evaluator{Reports: c.Store.CompleteReports, Document: c.Rules}
+	return &Gates{Evaluate: evaluator.Check, client: c, observer: observer}
 }
 
-// New returns the gates of a run. custom may be nil. Neither it nor observer is called concurrently.
-func New(c recordstore.Client, custom Checker, observer func(GateResult)) *Gates {
-	g := &Gates{client: c, checker: custom, observer: observer}
-	if custom != nil {
-		g.turn = make(chan struct{}, 1)
-		return g
-	}
-	g.checker = &verdict.Evaluator{Agents: c.Store.Agents, CompleteReports: c.Store.CompleteReports, Document: c.Rules, Load: c.Store.Load}
-	g.health = &verdict.Evaluator{
-		Agents:   func(context.Context) ([]sdk.Report, error) { return g.reading.Reports, g.reading.Unreadable },
-		Document: func(context.Context, string) (*sdk.Channel, error) { return g.reading.Rules, nil },
-		Load:     c.Store.Load,
-	}
-	return g
-}
-
-// CheckHealth evaluates a gate with [plan.Health] on reports that the caller has read. It returns an error if ctx
-// has ended.
-func (g *Gates) CheckHealth(ctx context.Context, health *plan.Gate, s verdict.Subject, r Reading) (verdict.Answer, error) {
-	if g.health == nil {
-		return g.check(ctx, g.checker, health, s)
-	}
-	g.reading = r
-	return g.check(ctx, g.health, health, s)
-}
-
-func (g *Gates) check(ctx context.Context, c Checker, which *plan.Gate, s verdict.Subject) (verdict.Answer, error) {
-	limited, cancel := context.WithTimeout(ctx, clock.OrDefault(which.Timeout, plan.DefaultGateTimeout))
+// CheckHealth evaluates a gate with [plan.Health] on reports that the caller has read. It returns early when ctx ends.
+func (g *Gates) CheckHealth(ctx context.Context, health *plan.Gate, s verdict.Subject, r verdict.Reading) verdict.Answer {
+	ctx, cancel := withTimeoutOf(ctx, health)
 	defer cancel()
-	if g.turn != nil {
-		select {
-		case g.turn <- struct{}{}:
-			defer func() { <-g.turn }()
-		case <-limited.Done():
-			return verdict.Answer{Verdict: verdict.NoAnswer, Text: message.Text("another gate is still being checked")}, context.Cause(ctx)
-		}
-	}
-	answer := c.Check(limited, which, s)
-	return answer, context.Cause(ctx)
+	return g.monitor.Check(ctx, health.Health, s, r, g.client.Store.Load)
+}
+
+func withTimeoutOf(ctx context.Context, g *plan.Gate) (context.Context, context.CancelFunc) {
+	return context.WithTimeout(ctx, clock.OrDefault(g.Timeout, plan.DefaultGateTimeout))
 }
 
 // Report tells the observer of an answer in the present step.
@@ -274,8 +237,10 @@ func (g *Gates) checkIfDue(ctx context.Context, rec *record.Record, a *progress,
 	if g.waitsForCommand(ctx, rec, a) {
 		return nil
 	}
-	answer, err := g.check(ctx, g.checker, a.gate, s)
-	if err != nil {
+	limited, cancel := withTimeoutOf(ctx, a.gate)
+	answer := g.Evaluate(limited, a.gate, s)
+	cancel()
+	if err := context.Cause(ctx); err != nil {
 		return err
 	}
 	if answer.Verdict != a.lastAnswer.Verdict || answer.Text != a.lastAnswer.Text {

@@ -54,7 +54,9 @@ func TestPoliciesEndAHold(t *testing.T) {
 			rec.State.At = slices.IndexFunc(p.Steps(), func(s plan.Step) bool { return s.Hold > 0 })
 			rec.Overrides = []record.Overridden{{Gate: "split"}}
 			began := time.Now()
-			failed, err := New(recordstore.Client{}, &tt.answers, func(GateResult) {}).AwaitHold(t.Context(), rec, func() time.Time { return began.Add(hold) })
+			g := New(recordstore.Client{}, func(GateResult) {})
+			g.Evaluate = tt.answers.Check
+			failed, err := g.AwaitHold(t.Context(), rec, func() time.Time { return began.Add(hold) })
 			if took := time.Since(began); err != nil || (failed != nil) != tt.hasFailed || took != tt.took {
 				t.Errorf("%s: got %v, %v after %v; want a failure: %v, after %v", name, failed, err, took, tt.hasFailed, tt.took)
 			}

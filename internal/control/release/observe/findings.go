@@ -6,11 +6,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/release/gates"
 	"github.com/bluegreen-go/bluegreen/internal/control/verdict"
 	"github.com/bluegreen-go/bluegreen/internal/control/verdict/finding"
-	"github.com/bluegreen-go/bluegreen/internal/control/verdict/retest"
 	"github.com/bluegreen-go/bluegreen/internal/control/verdict/stats"
 )
-
-// The findings come from the public answer of a gate, because a [gates.Checker] of the user may make or change it.
 
 // failureOf returns the finding for a gate that has failed.
 func failureOf(g *comparingGate) finding.Finding {
@@ -21,8 +18,6 @@ func failureOf(g *comparingGate) finding.Finding {
 	}
 	return f
 }
-
-var symptomByRetest = map[int]finding.Symptom{retest.ForFailures: finding.Failures, retest.ForSlowness: finding.Slowness}
 
 // findingsOf returns the findings in the verdicts of the gates that have not failed.
 func findingsOf(verdicts []*verdict.Health, bystanders []string) (found finding.List) {
@@ -39,8 +34,8 @@ func findingsOf(verdicts []*verdict.Health, bystanders []string) (found finding.
 		if h.State == verdict.Different {
 			found = append(found, finding.Finding{Kind: finding.Different})
 		}
-		if symptom, needsRetest := symptomByRetest[h.RetestPercent]; needsRetest {
-			found = append(found, finding.Finding{Kind: finding.WorseThanEarlier, Symptom: symptom})
+		if h.Retest != 0 {
+			found = append(found, finding.Finding{Kind: finding.WorseThanEarlier, Symptom: h.Retest})
 		}
 		for _, f := range h.Findings {
 			if !slices.Contains(found.Names(), f.Name) {

@@ -6,7 +6,6 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/internal/control/verdict"
 	"github.com/bluegreen-go/bluegreen/internal/control/verdict/finding"
-	"github.com/bluegreen-go/bluegreen/internal/control/verdict/retest"
 )
 
 func TestVerdictsBecomeFindings(t *testing.T) {
@@ -21,7 +20,7 @@ func TestVerdictsBecomeFindings(t *testing.T) {
 	}{
 		"healthy":                  {verdicts{{State: verdict.Healthy, Notes: order}}, nil},
 		"two gates, one suspicion": {verdicts{{Findings: order}, {Findings: order, FailsPlainly: true}}, kinds{finding.Suspect, finding.FailsPlainly}},
-		"a retest":                 {verdicts{{RetestPercent: retest.ForSlowness}}, kinds{finding.WorseThanEarlier}},
+		"a retest":                 {verdicts{{Retest: finding.Slowness}}, kinds{finding.WorseThanEarlier}},
 		"a note on a bystander":    {verdicts{{Notes: search}}, kinds{finding.BystanderNote}},
 		"only a bystander":         {verdicts{{Findings: search}}, kinds{finding.Suspect, finding.OnlyBystanders}},
 		"a later gate finds more":  {verdicts{{Findings: search}, {Findings: order}}, kinds{finding.Suspect, finding.Suspect}},

@@ -36,6 +36,7 @@ const (
 type Observer struct {
 	client       recordstore.Client
 	gates        *gates.Gates
+	checkHealth  func(context.Context, *plan.Gate, verdict.Subject, verdict.Reading) verdict.Answer
 	record       *record.Record
 	pollInterval time.Duration
 	comparing    []*comparingGate
@@ -55,7 +56,7 @@ type Observer struct {
 
 // NewObserver returns the observer for the present state of a record.
 func NewObserver(c recordstore.Client, g *gates.Gates, rec *record.Record, pollInterval time.Duration) *Observer {
-	o := &Observer{client: c, gates: g, record: rec, pollInterval: pollInterval, recordReadAt: time.Now()}
+	o := &Observer{client: c, gates: g, checkHealth: g.CheckHealth, record: rec, pollInterval: pollInterval, recordReadAt: time.Now()}
 	for _, health := range rec.ComparingGates() {
 		o.comparing = append(o.comparing, &comparingGate{Gate: health})
 	}
@@ -184,7 +185,7 @@ func (o *Observer) readFleet(ctx context.Context, s *checks.Snapshot, state moni
 		}
 		f.Counts = counts.Read(f.Rules.Name, f.Reports)
 		s.Now = clock.Now()
-		o.compareColors(counts.Share(ctx, f.Counts), f, state)
+		o.compareColors(ctx, f, state)
 	}
 	if f.Unreadable == nil {
 		o.unreadableFor = 0
@@ -267,7 +268,7 @@ func (o *Observer) compareColors(ctx context.Context, f *checks.Fleet, state mon
 
 // checkIfDue checks a gate. It reports only a new verdict, state or suspicion: the figures in the text change with
 // every check.
-func (o *Observer) checkIfDue(ctx context.Context, g *comparingGate, r gates.Reading, state monitor.State) error {
+func (o *Observer) checkIfDue(ctx context.Context, g *comparingGate, r verdict.Reading, state monitor.State) error {
 	if time.Now().Before(g.nextCheck) {
 		return nil
 	}
@@ -283,8 +284,8 @@ func (o *Observer) checkIfDue(ctx context.Context, g *comparingGate, r gates.Rea
 	if o.record.TriesSecondColor() {
 		s.Color = s.Color.Other()
 	}
-	a, err := o.gates.CheckHealth(ctx, &g.Gate, s, r)
-	if err != nil {
+	a := o.checkHealth(ctx, &g.Gate, s, r)
+	if err := context.Cause(ctx); err != nil {
 		return err
 	}
 	if g.answer == nil || !isSameVerdict(*g.answer, a) {

@@ -23,15 +23,8 @@ import (
 
 func TestMain(m *testing.M) { leakcheck.Main(m) }
 
-// checker answers with a function.
-type checker func(context.Context) verdict.Answer
-
-func (c checker) Check(ctx context.Context, _ *plan.Gate, _ verdict.Subject) verdict.Answer {
-	return c(ctx)
-}
-
 // observeHold returns the observer of an automatic hold, whose gate health tolerates one failure.
-func observeHold(t *testing.T, check checker) (*Observer, *store.Memory) {
+func observeHold(t *testing.T, check func(context.Context) verdict.Answer) (*Observer, *store.Memory) {
 	t.Helper()
 	backend := store.NewMemory()
 	c := recordstore.Client{Store: store.New(backend)}
@@ -43,7 +36,10 @@ func observeHold(t *testing.T, check checker) (*Observer, *store.Memory) {
 	rec := record.Begun(p, "", "")
 	rec.Since = time.Now()
 	rec.State = record.State{Status: record.Holding, At: slices.IndexFunc(p.Steps(), func(s plan.Step) bool { return s.MaxHold > 0 })}
-	o := NewObserver(c, gates.New(c, check, func(gates.GateResult) {}), rec, time.Second)
+	o := NewObserver(c, gates.New(c, func(gates.GateResult) {}), rec, time.Second)
+	o.checkHealth = func(ctx context.Context, _ *plan.Gate, _ verdict.Subject, _ verdict.Reading) verdict.Answer {
+		return check(ctx)
+	}
 	o.BeginTask(response.Holding, false)
 	return o, backend
 }

@@ -5,7 +5,7 @@ package decide
 import (
 	"github.com/bluegreen-go/bluegreen/internal/control/verdict/aggregate"
 	"github.com/bluegreen-go/bluegreen/internal/control/verdict/compare"
-	"github.com/bluegreen-go/bluegreen/internal/control/verdict/retest"
+	"github.com/bluegreen-go/bluegreen/internal/control/verdict/finding"
 )
 
 // Decision is the result of [Decide].
@@ -15,8 +15,8 @@ type Decision struct {
 	// Findings has those with that state, their causes and their effects, with the cause first.
 	Findings []compare.Signal
 	Notes    []compare.Signal
-	// RetestPercent, if it is above 0, is the share that the old code needs.
-	RetestPercent int
+	// Retest is the symptom for which the old code needs requests again; 0: none.
+	Retest finding.Symptom
 }
 
 // Decide sets the state of each signal, and returns the decision on all. hasRunner says whether the old code can get a share again.
@@ -24,9 +24,9 @@ func Decide(fleet *aggregate.Fleet, all []compare.Signal, hasRunner bool) Decisi
 	d := Decision{State: compare.Undecided}
 	var candidates, brakes []compare.Signal
 	for i := range all {
-		state, retestPercent := applyTable(&all[i], hasRunner)
-		if retestPercent > 0 && d.RetestPercent != retest.ForFailures {
-			d.RetestPercent = retestPercent
+		state, retest := applyTable(&all[i], hasRunner)
+		if retest != 0 && d.Retest != finding.Failures {
+			d.Retest = retest
 		}
 		all[i].State, d.State = state, max(d.State, state)
 	}

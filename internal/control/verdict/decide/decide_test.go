@@ -6,7 +6,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/internal/control/verdict/aggregate"
 	"github.com/bluegreen-go/bluegreen/internal/control/verdict/compare"
-	"github.com/bluegreen-go/bluegreen/internal/control/verdict/retest"
+	"github.com/bluegreen-go/bluegreen/internal/control/verdict/finding"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -44,7 +44,7 @@ func checkInvariants(t *testing.T, s compare.Signal) {
 	t.Helper()
 	weaker := s
 	weaker.Level--
-	state, retestPercent := applyTable(&s, true)
+	state, retest := applyTable(&s, true)
 	weakerState, _ := applyTable(&weaker, true)
 	_, retestWithoutRunner := applyTable(&s, false)
 	for name, holds := range map[string]bool{
@@ -53,7 +53,7 @@ func checkInvariants(t *testing.T, s compare.Signal) {
 		"another cause prevents a conviction":  state != compare.Worse || s.Cause == compare.Code,
 		"a bystander convicts no code":         state != compare.Worse || s.Origin == compare.Release,
 		"no question is repeated":              state != compare.Different || s.Consent == compare.Undeclared,
-		"only the past needs a retest":         retestPercent == 0 || s.IsAgainstPast,
+		"only the past needs a retest":         retest == 0 || s.IsAgainstPast,
 		"a retest needs a runner":              retestWithoutRunner == 0,
 		"more evidence never lowers the state": weakerState <= state,
 	} {
@@ -66,9 +66,9 @@ func checkInvariants(t *testing.T, s compare.Signal) {
 func TestRetestForFailuresComesBeforeThatForSlowness(t *testing.T) {
 	slow := newSignal(compare.Likely, compare.Slowness, compare.Code, compare.Undeclared, retestablePast)
 	failing := newSignal(compare.Plain, compare.Breakage, compare.Code, compare.Undeclared, retestablePast)
-	for want, signals := range map[int][]compare.Signal{retest.ForSlowness: {slow}, retest.ForFailures: {slow, failing, slow}} {
-		if got := Decide(&aggregate.Fleet{Channel: &sdk.Channel{}}, signals, true).RetestPercent; got != want {
-			t.Errorf("got %d %%, want %d %%", got, want)
+	for want, signals := range map[finding.Symptom][]compare.Signal{finding.Slowness: {slow}, finding.Failures: {slow, failing, slow}} {
+		if got := Decide(&aggregate.Fleet{Channel: &sdk.Channel{}}, signals, true).Retest; got != want {
+			t.Errorf("got the symptom %d, want %d", got, want)
 		}
 	}
 }

@@ -2,7 +2,7 @@ package decide
 
 import (
 	"github.com/bluegreen-go/bluegreen/internal/control/verdict/compare"
-	"github.com/bluegreen-go/bluegreen/internal/control/verdict/retest"
+	"github.com/bluegreen-go/bluegreen/internal/control/verdict/finding"
 )
 
 // basis is what a signal was compared with. The values are bits.
@@ -23,8 +23,8 @@ type rule struct {
 	basis   basis
 	origin  compare.Origin
 
-	state         compare.State
-	retestPercent int
+	state  compare.State
+	retest finding.Symptom
 }
 
 const (
@@ -53,9 +53,9 @@ var table = []rule{
 	{from: compare.Suspect, cause: compare.Local, state: compare.Undecided},
 
 	// Against the past, an outage or a busy machine looks like a fault. A retest compares the same seconds.
-	{from: compare.Likely, basis: retestablePast, harm: mild, state: compare.Note, retestPercent: retest.ForSlowness},
+	{from: compare.Likely, basis: retestablePast, harm: mild, state: compare.Note, retest: finding.Slowness},
 	{from: compare.Suspect, basis: past, harm: mild, state: compare.Note},
-	{from: compare.Plain, basis: retestablePast, state: compare.Undecided, retestPercent: retest.ForFailures},
+	{from: compare.Plain, basis: retestablePast, state: compare.Undecided, retest: finding.Failures},
 
 	// More requests will show whether hosts or users are the cause.
 	{from: compare.Suspect, cause: compare.Possible, state: compare.Undecided},
@@ -67,8 +67,8 @@ var table = []rule{
 	{from: compare.Suspect, state: compare.Undecided},
 }
 
-// applyTable returns the state of a signal, and the share that the old code needs to test it.
-func applyTable(s *compare.Signal, hasRunner bool) (state compare.State, retestPercent int) {
+// applyTable returns the state of a signal, and the symptom for which it needs a retest, or 0.
+func applyTable(s *compare.Signal, hasRunner bool) (state compare.State, retest finding.Symptom) {
 	b := otherPast
 	if !s.IsAgainstPast {
 		b = present
@@ -77,7 +77,7 @@ func applyTable(s *compare.Signal, hasRunner bool) (state compare.State, retestP
 	}
 	for _, r := range table {
 		if r.matches(s, b) {
-			return r.state, r.retestPercent
+			return r.state, r.retest
 		}
 	}
 	return compare.Ignored, 0

@@ -3,6 +3,8 @@
 // the same seconds. The verdict asks for one, and the response schedules it.
 package retest
 
+import "github.com/bluegreen-go/bluegreen/internal/control/verdict/finding"
+
 // The percentages of the requests that the old code gets.
 const (
 	// ForFailures is small, so that a fault that needs load remains.
@@ -15,3 +17,14 @@ const (
 
 // LowTraffic is a number of requests a second.
 const LowTraffic = 4
+
+// PercentFor returns the usual percentage for the retest of a symptom, or 0 without a symptom.
+func PercentFor(s finding.Symptom) int {
+	switch s {
+	case finding.Failures:
+		return ForFailures
+	case finding.Slowness:
+		return ForSlowness
+	}
+	return 0
+}
