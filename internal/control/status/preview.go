@@ -11,47 +11,29 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// PreviewData returns the data that a preview of the channel's next release needs, and the reports of
-// all processes.
-func PreviewData(ctx context.Context, s *store.Store, channel string) (preview.Estate, []sdk.Report, error) {
-	e := preview.Estate{Now: time.Now()}
+// PreviewData returns the data that a preview of the channel's next release needs.
+func PreviewData(ctx context.Context, s *store.Store, channel string) (preview.Estate, error) {
 	doc, err := s.Document(ctx, channel)
 	if err != nil {
-		return e, nil, err
+		return preview.Estate{}, err
 	}
-	if e.Setup, err = s.ReadSetup(ctx, doc.Channel); err != nil {
-		return e, nil, err
+	snapshot, err := s.ReadSetup(ctx, doc.Channel)
+	if err != nil {
+		return preview.Estate{}, err
 	}
-	ix, reports, facts := e.Setup.Index, e.Setup.Reports, e.Setup.Channels[0]
-	e.Channel, e.Owners = doc.Channel, ix.Owners
-	if e.Setup.Unreadable != nil {
-		return e, nil, e.Setup.Unreadable
+	if snapshot.Unreadable != nil {
+		return preview.Estate{}, snapshot.Unreadable
 	}
+	reports := snapshot.Reports
+	snapshot.Coverage, snapshot.LostContexts = s.Coverage(ctx, doc.Channel, reports), fleet.LostContexts(reports)
 	last, _ := release.NewRunner(s).Get(ctx, channel) // without it, the forecast names the time that it assumes
-	e.Deployment = last.DeploymentTime()
-	e.Jitter, e.Reports = ReleaseJitter(ix.Settings, reports), reports
-	e.Processes, e.Neutral = map[string]sdk.PerColor[int]{}, map[string]int{}
-	e.OldDubbo, e.ListedAddresses = facts.OldDubbo, facts.ListedAddresses
-	e.External, _ = s.ExternalServices(ctx, doc.Channel, reports) // the other checks need no registry
-	e.Coverage = s.Coverage(ctx, doc.Channel, reports)
-	e.LostContexts = fleet.LostContexts(reports)
-	e.Traffic = map[string]float64{}
-	count := fleet.CountProcesses(fleet.ListProcesses(reports))
+	e := preview.Estate{Snapshot: *snapshot, Jitter: ReleaseJitter(snapshot.Index.Settings, reports), Traffic: map[string]float64{}, Deployment: last.DeploymentTime()}
 	for i := range reports {
-		id := reports[i].Identity
-		if doc.Has(id.Service) && id.Lane == "" {
+		if id := reports[i].Identity; doc.Has(id.Service) && id.Lane == "" {
 			e.Traffic[id.Service] += reports[i].Traffic
-			e.HasGroups = e.HasGroups || reports[i].Messages.Epoch > 0 && len(reports[i].Messages.Consumers) > 0
-		}
-		switch n := e.Processes[id.Service]; {
-		case !doc.Has(id.Service) || id.Lane != "":
-		case id.Color == sdk.Neutral:
-			e.Neutral[id.Service]++
-		default:
-			e.Processes[id.Service] = n.With(id.Color, count[fleet.ServiceColorKey(id)])
 		}
 	}
-	return e, reports, nil
+	return e, nil
 }
 
 // ReleaseJitter returns the maximum random delay of a release that begins now.

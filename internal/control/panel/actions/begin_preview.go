@@ -24,7 +24,7 @@ type beginPreview struct {
 // newPreview reads the state of the plan's channel and returns the preview. text is the source of
 // the plan.
 func (h *BeginHandler) newPreview(ctx context.Context, p *plan.Plan, text string) (*beginPreview, error) {
-	data, reports, err := status.PreviewData(ctx, h.Store, p.Channel)
+	data, err := status.PreviewData(ctx, h.Store, p.Channel)
 	if err != nil {
 		return nil, err
 	}
@@ -34,7 +34,7 @@ func (h *BeginHandler) newPreview(ctx context.Context, p *plan.Plan, text string
 	}
 	found := forecast.Risks
 	if h.FindExtraRisks != nil {
-		found = slices.Concat(found, h.FindExtraRisks(reports, data.Channel.Services))
+		found = slices.Concat(found, h.FindExtraRisks(data.Reports, data.Channel().Services))
 	}
 	services, err := release.NewRunner(h.Store).PreviewServices(ctx, text, p.Stage)
 	if err != nil {

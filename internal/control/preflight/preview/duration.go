@@ -21,7 +21,7 @@ func previewTimeline(p plan.Plan, e Estate) *timeline.Timeline {
 	}
 	in := timeline.Input{Now: e.Now, Traffic: e.Traffic, Deployment: e.Deployment}
 	if e.replacesRelease() {
-		in.Status = &store.Status{Channel: e.Channel}
+		in.Status = &store.Status{Channel: e.Channel()}
 	}
 	return timeline.Preview(&p, in)
 }

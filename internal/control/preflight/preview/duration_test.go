@@ -10,9 +10,9 @@ import (
 func TestForecastOfAReplacementHasNoLoadTest(t *testing.T) {
 	p := mustParsePlan(t, "apiVersion: bluegreen/v1\nchannel: checkout\nrelease: r\nfirst: blue\ndeploy: {command: x}\nramp: {steps: [10, 50], hold: 15s}")
 	for state, want := range map[sdk.State]time.Duration{sdk.Idle: 94 * time.Second, sdk.Active: 4 * time.Second} {
-		e := Estate{Channel: newCheckoutChannel(""), Traffic: map[string]float64{"order": 20}, Processes: map[string]sdk.PerColor[int]{}}
-		e.Channel.State = state
-		f, err := Look(p, e)
+		e := newEstate(newCheckoutChannel("")).withTraffic(map[string]float64{"order": 20})
+		e.Channel().State = state
+		f, err := lookAt(p, e)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -28,7 +28,7 @@ func TestPreviewNamesExternalInstancesWithoutVersion(t *testing.T) {
 			Identity: sdk.Identity{Service: "stock", Color: sdk.Blue, Version: sdk.Guarded},
 			Sections: map[string][]json.RawMessage{"guard": {json.RawMessage(`{"i":[{"a":"10.0.0.1:80","v":"` + c.version + `"}]}`)}},
 		}
-		risks := findRisks(p, Estate{Channel: newIdleChannel(p, []string{"order", "stock"}), Reports: []sdk.Report{report}})
+		risks := findRisks(p, newEstate(newIdleChannel(p, []string{"order", "stock"}), report).withRoster())
 		if got := slices.ContainsFunc(risks, func(r Risk) bool { return strings.Contains(r.Text.String(), "stock have no version") }); got != c.wantRisk {
 			t.Errorf("%s: got %v, want a risk about the version: %t", name, risks, c.wantRisk)
 		}
@@ -47,7 +47,9 @@ func TestPreviewNamesGuardsAndWorkOfExternalServices(t *testing.T) {
 		"with NAMESRV_ADDR": {Name: "order"},
 		"":                  {Name: "stock", ConsumerGroups: []string{"books"}}, // it is not deployed
 	} {
-		risks := setupRisks(p, Estate{Channel: newIdleChannel(p, []string{"order", "stock"}), External: []fleet.ExternalService{service}})
+		e := newEstate(newIdleChannel(p, []string{"order", "stock"}))
+		e.Channels[0].External = []fleet.ExternalService{service}
+		risks := setupRisks(p, e)
 		if len(risks) != min(len(want), 1) || len(risks) > 0 && !strings.Contains(risks[0].String(), want) {
 			t.Errorf("%+v: got %v, want %q", service, risks, want)
 		}

@@ -6,56 +6,13 @@ import (
 	"slices"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/control/fleet"
 	"github.com/bluegreen-go/bluegreen/internal/control/plan"
-	"github.com/bluegreen-go/bluegreen/internal/control/preflight"
 	"github.com/bluegreen-go/bluegreen/internal/control/preflight/coverage"
 	"github.com/bluegreen-go/bluegreen/internal/control/status/timeline"
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
 	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
-
-// Estate describes the environment of a release, as far as it is known. If a field is zero, the
-// checks that need it are skipped.
-type Estate struct {
-	// Channel is the channel's document; nil: unknown.
-	Channel *sdk.Channel
-	// Jitter is the maximum random delay before processes write to the registry.
-	Jitter time.Duration
-	// Processes is the number of processes that report, by service of the channel.
-	Processes map[string]sdk.PerColor[int]
-	// Neutral is the number of reporting processes without a colour, by service of the channel.
-	Neutral map[string]int
-	// Traffic is the number of requests per second, by service of the channel. [Look] assumes a rate if it is nil,
-	// and for services whose Reports have no measurement yet. The rate selects the steps, and no hold depends on it.
-	Traffic map[string]float64
-	// HasGroups means that a service of the channel has consumers, and that there has been a migration
-	// to consumer groups for each colour.
-	HasGroups bool
-	// LostContexts has the targets that a service calls without the context of a request, by service.
-	LostContexts map[string][]string
-	// Coverage is the result of [store.Store.Coverage].
-	Coverage coverage.Coverage
-	// External lists the services of the channel without the SDK.
-	External []fleet.ExternalService
-	// OldDubbo lists the Java applications that ignore their routing rules.
-	OldDubbo []fleet.OldDubbo
-	// Owners has the channel that has claimed a service for its release, by service.
-	Owners map[string]string
-	// Reports are those of all processes that use the same Nacos group.
-	Reports []sdk.Report
-	// ListedAddresses has the addresses of the enabled instances in the registry, by service.
-	ListedAddresses map[string][]string
-	// Setup is the result of [store.Store.ReadSetup]. It adds the facts that the other fields lack.
-	Setup *preflight.Snapshot
-	// Deployment is the time of one deployment in the last release, see [run.Record.DeploymentTime]; 0: unknown.
-	Deployment time.Duration
-	// Now is the time at which the release would begin; zero: time windows are not checked.
-	Now time.Time
-
-	assumedServices []string // their Traffic is not measured
-}
 
 // Forecast describes the expected course of a release.
 type Forecast struct {
@@ -102,7 +59,7 @@ type Foreseen struct {
 // Look returns the forecast for a release. If a rule forbids a step, it returns the error of that
 // rule.
 func Look(p *plan.Plan, e Estate) (*Forecast, error) {
-	ch := e.Channel
+	ch := e.Channel()
 	if ch == nil {
 		ch = newIdleChannel(p, []string{"service"})
 	}

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/control/plan"
+	"github.com/bluegreen-go/bluegreen/internal/control/preflight"
 	"github.com/bluegreen-go/bluegreen/internal/control/status/timeline"
 	"github.com/bluegreen-go/bluegreen/internal/rules/condition"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
@@ -85,11 +86,12 @@ finish full/full`
 }
 
 func TestForecastEstimatesDurationsAndWaits(t *testing.T) {
-	e := Estate{
-		Channel: newCheckoutChannel(""), Jitter: 5 * time.Second, Traffic: noTraffic,
-		Processes: map[string]sdk.PerColor[int]{"order": {Blue: 3, Green: 3}, "payment": {Blue: 3, Green: 2}},
-	}
-	f, err := Look(mustParsePlan(t, shopPlan), e)
+	e := newEstate(newCheckoutChannel(""), slices.Concat(
+		newReports("order", sdk.Blue, sdk.Blue, sdk.Blue, sdk.Green, sdk.Green, sdk.Green),
+		newReports("payment", sdk.Blue, sdk.Blue, sdk.Blue, sdk.Green, sdk.Green),
+	)...)
+	e.Jitter, e.Traffic = 5*time.Second, noTraffic
+	f, err := lookAt(mustParsePlan(t, shopPlan), e)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -105,7 +107,7 @@ func TestForecastEstimatesDurationsAndWaits(t *testing.T) {
 	}
 	accepts := func(p *plan.Plan) string {
 		t.Helper()
-		f, err := Look(p, e)
+		f, err := lookAt(p, e)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -126,10 +128,10 @@ func TestForecastEstimatesDurationsAndWaits(t *testing.T) {
 		t.Errorf("likely %s, %d writes", f.Likely, writes)
 	}
 	slow := mustParsePlan(t, shopPlan+"jitter: 20s\n")
-	if f, err := Look(slow, e); err != nil || f.Likely != timeline.Preview(slow, timeline.Input{}).Left {
+	if f, err := lookAt(slow, e); err != nil || f.Likely != timeline.Preview(slow, timeline.Input{}).Left {
 		t.Errorf("with a jitter of its own: likely %s, %v", f.Likely, err)
 	}
-	docs, err := Documents(e.Channel, slow)
+	docs, err := Documents(e.Channel(), slow)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -155,7 +157,10 @@ func TestForecastListsRisks(t *testing.T) {
 	ch := newCheckoutChannel("")
 	busy := newCheckoutChannel("")
 	busy.State = sdk.Active
-	even := map[string]sdk.PerColor[int]{"order": sdk.Both(2), "payment": sdk.Both(2)}
+	twoOfEach := []sdk.Color{sdk.Blue, sdk.Blue, sdk.Green, sdk.Green}
+	even := newEstate(ch, slices.Concat(newReports("order", twoOfEach...), newReports("payment", twoOfEach...))...)
+	consumer := newReports("order", sdk.Blue)[0]
+	consumer.Messages = sdk.Messages{Epoch: 1, Consumers: make([]sdk.Consumer, 1)}
 	friday := time.Date(2026, 11, 20, 16, 58, 0, 0, time.UTC)
 	tests := []struct {
 		name, old, new string
@@ -167,19 +172,19 @@ func TestForecastListsRisks(t *testing.T) {
 		{"no ramp", "ramp: {steps: [1, 50], hold: 1m}\n", "ramp: {steps: []}\n", Estate{}, "ramp.steps: the ramp has no steps"},
 		{"nobody accepts", "verify: {manual: true}\n", "", Estate{Traffic: noTraffic}, "verify: there is no pause and no manual acceptance"},
 		{"warm", "warm: 10s", "warm: 20m", Estate{}, "deploy.warm: the warm-up of 20m0s is not shorter than the timeout of 15m0s"},
-		{"nothing to restart", "warm: 10s", "warm: 10s, batches: {alive: 2}", Estate{Processes: even}, "deploy.batches: service order has 2 blue processes, and 2 must stay"},
-		{"many batches", "warm: 10s", "warm: 8m, batches: {sizes: [1]}", Estate{Processes: even}, "2 batches of order need at least 16m0s to warm up"},
+		{"nothing to restart", "warm: 10s", "warm: 10s, batches: {alive: 2}", even, "deploy.batches: service order has 2 blue processes, and 2 must stay"},
+		{"many batches", "warm: 10s", "warm: 8m, batches: {sizes: [1]}", even, "2 batches of order need at least 16m0s to warm up"},
 		{"leak", "", "", Estate{}, "send up to 0.99% of their calls to blue"},
 		{"rounded weights", "[1, 50]", "[0.1, 50]", Estate{}, `0.99% instead of 0.1% at step "share blue=1 green=999"`},
 		{"many steps", "[1, 50]", "[1, 2, 3, 4, 5, 6, 7, 8, 9]", Estate{}, "the weights change 13 times"},
-		{"services", "", "caps: {services: 1}\n", Estate{Channel: ch}, "caps.services: the channel has 2 services, but at most 1"},
-		{"backlog", "", "", Estate{Channel: ch, HasGroups: true}, "blue gets the whole backlog"},
-		{"active", "", "", Estate{Channel: busy}, "channel: a release is in progress"},
-		{"strange replicas", "", "replicas: {ordre: 2}\n", Estate{Channel: ch}, "replicas.ordre: service ordre is not in the channel (order, payment)"},
-		{"declared replicas", "", "replicas: {order/blue: 9}\n", Estate{Channel: ch, Processes: even}, "2 green processes of order do the work of 11"},
-		{"nobody takes over", "", "", Estate{Channel: ch, Processes: map[string]sdk.PerColor[int]{"order": {Blue: 1}}}, "no green process of service order sends reports"},
-		{"neutral", "", "", Estate{Channel: ch, Neutral: map[string]int{"order": 2}}, "without a colour cannot be drained: order/neutral"},
-		{"window closes", "", "caps: {windows: [{days: [fri], from: '09:00', to: '17:00'}]}\n", Estate{Now: friday, Traffic: noTraffic}, "caps.windows: the release takes at least 3m8s"},
+		{"services", "", "caps: {services: 1}\n", newEstate(ch), "caps.services: the channel has 2 services, but at most 1"},
+		{"backlog", "", "", newEstate(ch, consumer), "blue gets the whole backlog"},
+		{"active", "", "", newEstate(busy), "channel: a release is in progress"},
+		{"strange replicas", "", "replicas: {ordre: 2}\n", newEstate(ch), "replicas.ordre: service ordre is not in the channel (order, payment)"},
+		{"declared replicas", "", "replicas: {order/blue: 9}\n", even, "2 green processes of order do the work of 11"},
+		{"nobody takes over", "", "", newEstate(ch, newReports("order", sdk.Blue)...), "no green process of service order sends reports"},
+		{"neutral", "", "", newEstate(ch, newReports("order", sdk.Neutral, sdk.Neutral)...), "without a colour cannot be drained: order/neutral"},
+		{"window closes", "", "caps: {windows: [{days: [fri], from: '09:00', to: '17:00'}]}\n", Estate{Snapshot: preflight.Snapshot{Now: friday}, Traffic: noTraffic}, "caps.windows: the release takes at least 3m8s"},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
@@ -187,7 +192,7 @@ func TestForecastListsRisks(t *testing.T) {
 			if tt.old != "" {
 				source = strings.Replace(shopPlan, tt.old, tt.new, 1)
 			}
-			f, err := Look(mustParsePlan(t, source), tt.e)
+			f, err := lookAt(mustParsePlan(t, source), tt.e)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -196,7 +201,8 @@ func TestForecastListsRisks(t *testing.T) {
 			}
 		})
 	}
-	f, err := Look(mustParsePlan(t, shopPlan), Estate{Channel: ch, Processes: even, Jitter: time.Second})
+	even.Jitter = time.Second
+	f, err := lookAt(mustParsePlan(t, shopPlan), even)
 	if err != nil || len(f.Risks) != 1 {
 		t.Errorf("a sound plan has only what holds for all: %v\n%s", err, formatRisks(f.Risks))
 	}
@@ -204,7 +210,7 @@ func TestForecastListsRisks(t *testing.T) {
 
 func TestForecastFindsNextTimeWindow(t *testing.T) {
 	p := mustParsePlan(t, shopPlan+"caps: {windows: [{days: [mon], from: '09:00', to: '17:00'}]}\n")
-	f, err := Look(p, Estate{Now: time.Date(2026, 11, 20, 16, 58, 30, 0, time.UTC)})
+	f, err := lookAt(p, Estate{Snapshot: preflight.Snapshot{Now: time.Date(2026, 11, 20, 16, 58, 30, 0, time.UTC)}})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -17,7 +17,7 @@ func describeGateRisks(t *testing.T, gates string, rate float64) (text string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	f, err := Look(p, Estate{Channel: newIdleChannel(p, []string{"mail", "order"}), Traffic: map[string]float64{"order": rate, "mail": 0}})
+	f, err := lookAt(p, newEstate(newIdleChannel(p, []string{"mail", "order"})).withTraffic(map[string]float64{"order": rate, "mail": 0}))
 	if err != nil {
 		t.Fatal(err)
 	}

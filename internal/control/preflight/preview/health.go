@@ -17,11 +17,11 @@ func forecastFaultDetection(p *plan.Plan, e Estate) (detects message.Message, fo
 	if h == nil {
 		return detects, []Risk{newRisk("gates", riskHealthOff.New(), remedyEnableHealth.New())}
 	}
-	if e.Channel == nil {
+	if e.Channel() == nil {
 		return detects, nil
 	}
 	for _, service := range sortedKeys(h.Services) {
-		if !e.Channel.Has(service) {
+		if !e.Channel().Has(service) {
 			found = append(found, newRisk("gates", riskToleranceForUnknownService.New(service), remedyCheckServiceName.New()))
 		}
 	}
@@ -33,7 +33,7 @@ func forecastFaultDetection(p *plan.Plan, e Estate) (detects message.Message, fo
 	var none []string
 	for _, service := range measured {
 		rate := e.Traffic[service]
-		if least := verdict.Detectable(p, service, rate, len(e.Channel.Services)); least > 0 {
+		if least := verdict.Detectable(p, service, rate, len(e.Channel().Services)); least > 0 {
 			limits = append(limits, detectionLimit{service, rate, least})
 		} else {
 			none = append(none, service)
@@ -41,7 +41,7 @@ func forecastFaultDetection(p *plan.Plan, e Estate) (detects message.Message, fo
 	}
 	switch {
 	case len(none) == 0:
-	case busiestRate(e) == 0, len(none) == len(e.Channel.Services):
+	case busiestRate(e) == 0, len(none) == len(e.Channel().Services):
 		found = append(found, newRisk("ramp", riskTooLittleTraffic.New(), remedyMoreTraffic.New()))
 	default:
 		found = append(found, newRisk("ramp", riskTooLittleServiceTraffic.New(value.Or(none...)), remedyMoreTraffic.New()))
@@ -68,7 +68,7 @@ func describeLimits(limits []detectionLimit) message.Message {
 // changedServices returns the services of the channel that the plan may change. A listed version that all processes
 // of a service run is no change.
 func changedServices(p *plan.Plan, e Estate) []string {
-	return slices.DeleteFunc(slices.Clone(e.Channel.Services), func(service string) bool {
+	return slices.DeleteFunc(slices.Clone(e.Channel().Services), func(service string) bool {
 		wanted, isListed := p.Deploy.Versions[service]
 		var running []string
 		for i := range e.Reports {

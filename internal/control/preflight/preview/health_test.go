@@ -31,7 +31,7 @@ func TestForecastReportsDetectableFailureRate(t *testing.T) {
 		if tt.gates != "" {
 			text += "gates: [{name: health, health: " + tt.gates + "}]\n"
 		}
-		detects, risks := forecastFaultDetection(mustParsePlan(t, text), Estate{Channel: newCheckoutChannel(""), Traffic: tt.traffic})
+		detects, risks := forecastFaultDetection(mustParsePlan(t, text), newEstate(newCheckoutChannel("")).withTraffic(tt.traffic))
 		if detects.String() != tt.detects || (len(risks) > 0) != (tt.risk != "") || !strings.Contains(fmt.Sprint(risks), tt.risk) {
 			t.Errorf("%s: got %q and %v, want %q and %q", name, detects, risks, tt.detects, tt.risk)
 		}

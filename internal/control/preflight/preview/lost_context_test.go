@@ -7,11 +7,12 @@ import (
 )
 
 func TestPreviewNamesCallsWithoutARequest(t *testing.T) {
-	e := Estate{LostContexts: map[string][]string{}}
+	var e Estate
+	e.LostContexts = map[string][]string{}
 	for i := range 12 {
 		e.LostContexts[fmt.Sprint("gateway", i)] = []string{"order"}
 	}
-	f, err := Look(mustParsePlan(t, shopPlan), e)
+	f, err := lookAt(mustParsePlan(t, shopPlan), e)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -32,17 +32,17 @@ var (
 func estimateTraffic(e Estate) (Estate, message.Message) {
 	if e.Traffic == nil {
 		e.Traffic = map[string]float64{"": assumedRate}
-		if e.Channel != nil {
-			e.assumedServices = e.Channel.Services
+		if e.Channel() != nil {
+			e.assumedServices = e.Channel().Services
 		}
 		return e, textUnknownTraffic.New(formatRate(assumedRate))
 	}
-	if e.Channel == nil {
+	if e.Channel() == nil {
 		return e, message.Message{}
 	}
 	e.Traffic = maps.Clone(e.Traffic)
 	var unmeasured, external []string
-	for _, service := range e.Channel.Services {
+	for _, service := range e.Channel().Services {
 		switch measured, measuring, guards := countMeasurements(e, service); {
 		case e.Traffic[service] > 0 && measured > 0:
 			e.Traffic[service] *= float64(measured+measuring) / float64(measured)
@@ -80,7 +80,7 @@ func countMeasurements(e Estate, service string) (measured, measuring, guards in
 		case r.Identity.Service != service || r.Identity.Lane != "" || r.Leaving:
 		case r.Identity.Version == sdk.Guarded:
 			guards++
-		case r.Traffic == 0 && (isRecent(r.Identity.Start) || isRecent(e.Channel.Publish.At)):
+		case r.Traffic == 0 && (isRecent(r.Identity.Start) || isRecent(e.Channel().Publish.At)):
 			measuring++
 		default:
 			measured++

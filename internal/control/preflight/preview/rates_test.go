@@ -19,7 +19,8 @@ const tutorialPlan = "apiVersion: bluegreen/v1\nchannel: checkout\nrelease: v2\n
 // newShop returns an old fleet in which a gateway calls order, and order calls payment. rates are those of two
 // processes of order and two of payment.
 func newShop(rates [4]float64) Estate {
-	e := Estate{Channel: newCheckoutChannel(""), Now: time.Unix(1_800_000_000, 0), Traffic: map[string]float64{}}
+	e := newEstate(newCheckoutChannel(""))
+	e.Now, e.Traffic = time.Unix(1_800_000_000, 0), map[string]float64{}
 	sections := map[string]string{
 		"gateway": `{"references": ["order"]}`,
 		"order":   `{"interfaces": {"shop.Order": []}, "references": ["shop.Payment"]}`,
@@ -38,7 +39,7 @@ func newShop(rates [4]float64) Estate {
 
 func mustLook(t *testing.T, text string, e Estate) *Forecast {
 	t.Helper()
-	f, err := Look(mustParsePlan(t, text), e)
+	f, err := lookAt(mustParsePlan(t, text), e)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -46,7 +47,7 @@ func mustLook(t *testing.T, text string, e Estate) *Forecast {
 }
 
 func TestForecastTellsUnknownTrafficFromNone(t *testing.T) {
-	newChannel := func(e *Estate) { e.Channel.Publish.At = e.Now.Add(-time.Minute) }
+	newChannel := func(e *Estate) { e.Channel().Publish.At = e.Now.Add(-time.Minute) }
 	newProcesses := func(e *Estate) {
 		for i := range e.Reports {
 			e.Reports[i].Identity.Start = e.Now
@@ -147,7 +148,7 @@ func TestForecastSpeaksOnlyOfChangedServices(t *testing.T) {
 		for i := range e.Reports {
 			e.Reports[i].Identity.Version = "v1"
 		}
-		e.HasGroups, e.Reports[0].Messages.Consumers = true, make([]sdk.Consumer, 1)
+		e.Reports[0].Messages = sdk.Messages{Epoch: 1, Consumers: make([]sdk.Consumer, 1)}
 		f := mustLook(t, fmt.Sprintf(head, deploy), e)
 		risks := slices.DeleteFunc(f.Risks, func(r Risk) bool { return r.Field != "ramp" })
 		if !strings.Contains(f.Detects.String(), "in payment") || strings.Contains(f.Detects.String(), "order") || len(risks) > 0 {

@@ -61,34 +61,34 @@ func findRisks(p *plan.Plan, e Estate) []Risk {
 func (e Estate) mayHavePlainCallers() bool {
 	services := e.Coverage.Services
 	switch {
-	case e.Channel == nil, len(e.Reports) == 0, len(e.External) > 0:
+	case e.Channel() == nil, len(e.Reports) == 0, len(e.Channels[0].External) > 0:
 		return true
 	case len(services) == 0, slices.ContainsFunc(services, func(s coverage.Service) bool { return !s.IsExamined }):
-		return reporting.MayHavePlainCallers(e.Channel, e.Reports)
+		return reporting.MayHavePlainCallers(e.Channel(), e.Reports)
 	}
 	return slices.ContainsFunc(services, func(s coverage.Service) bool { return s.HasWeightedCallers }) ||
 		slices.ContainsFunc(e.Coverage.Gaps, func(g coverage.Gap) bool { return g.Kind == census.PlainCallers })
 }
 
-// changesConsumer reports whether a changed service has consumers. Without reports, any service may have them.
+// changesConsumer reports whether a changed service has consumers.
 func changesConsumer(p *plan.Plan, e Estate) bool {
 	changed := changedServices(p, e)
-	return len(e.Reports) == 0 || slices.ContainsFunc(e.Reports, func(r sdk.Report) bool {
+	return slices.ContainsFunc(e.Reports, func(r sdk.Report) bool {
 		return len(r.Messages.Consumers) > 0 && slices.Contains(changed, r.Identity.Service)
 	})
 }
 
 func channelRisks(p *plan.Plan, e Estate) (found []Risk) {
-	if e.Channel == nil {
+	if e.Channel() == nil {
 		return nil
 	}
-	if e.Channel.IsActive() {
+	if e.Channel().IsActive() {
 		found = append(found, newRisk("channel", riskReleaseInProgress.New(), remedyWaitOrReplace.New()))
 	}
-	if rules := ramp.RulesPointingAt(e.Channel, p.First.Other(), e.Now); len(rules) > 0 && len(p.Ramp.Steps) > 0 {
+	if rules := ramp.RulesPointingAt(e.Channel(), p.First.Other(), e.Now); len(rules) > 0 && len(p.Ramp.Steps) > 0 {
 		found = append(found, newRisk("channel", riskRulesKeepOldCode.New(message.Color(p.First.Other()), strings.Join(rules, ", ")), remedyRemoveRules.New(p.Channel)))
 	}
-	if e.HasGroups && changesConsumer(p, e) {
+	if e.hasMigratedGroups() && changesConsumer(p, e) {
 		found = append(found, newRisk("ramp", riskBacklog.New(message.Color(p.First)), remedyPauseForBacklog.New()))
 	}
 	return found

@@ -2,9 +2,7 @@ package preview
 
 import (
 	"slices"
-	"strconv"
 
-	"github.com/bluegreen-go/bluegreen/internal/control/fleet"
 	"github.com/bluegreen-go/bluegreen/internal/control/plan"
 	"github.com/bluegreen-go/bluegreen/internal/control/preflight"
 	"github.com/bluegreen-go/bluegreen/internal/message"
@@ -15,7 +13,7 @@ var riskRefused = message.Declare("risk.refused", "%s: apply will refuse the pla
 
 // setupRisks returns the findings of the checks of the set-up.
 func setupRisks(p *plan.Plan, e Estate) (found []Risk) {
-	for _, f := range preflight.Run(e.snapshot(p), preflight.Plan) {
+	for _, f := range preflight.Run(e.snapshotFor(p), preflight.Plan) {
 		if f.Effect == preflight.Refuse {
 			f.Text = riskRefused.New(f.Text)
 		}
@@ -26,29 +24,15 @@ func setupRisks(p *plan.Plan, e Estate) (found []Risk) {
 	return found
 }
 
-// snapshot returns the estate in the form that the checks use.
-func (e Estate) snapshot(p *plan.Plan) *preflight.Snapshot {
-	var s preflight.Snapshot
-	var c preflight.Channel
-	if e.Setup != nil {
-		s, c = *e.Setup, *e.Setup.Channels[0]
-	}
-	s.Plan, s.Deploys, s.Index, s.Coverage, s.LostContexts = p, p.Deploys, &sdk.Index{Owners: e.Owners}, e.Coverage, e.LostContexts
-	s.IsWayBack, s.Channels = false, nil
+// snapshotFor returns the snapshot with what a plan adds to it.
+func (e Estate) snapshotFor(p *plan.Plan) *preflight.Snapshot {
+	s := e.Snapshot
+	s.Plan, s.Deploys, s.IsWayBack = p, p.Deploys, false
 	s.Waivers = preflight.Urgent // only the runner knows whether a release is urgent, so its preview announces these refusals
-	if s.Reports = e.Reports; len(s.Reports) == 0 {
-		s.Reports = e.reportsFromCounts()
-	}
-	c.Channel, c.Added, c.External, c.OldDubbo = e.Channel, slices.Concat(p.Add, p.Remove), e.External, e.OldDubbo
 	s.Need = func(service string, color sdk.Color) int { return requiredProcesses(p, service, color) }
-	if e.ListedAddresses != nil {
-		c.ListedAddresses = e.ListedAddresses
-	}
-	if c.Roster == nil && len(s.Reports) > 0 {
-		c.Roster = fleet.NewRoster()
-		c.Roster.Observe(e.Now, s.Reports)
-	}
-	if e.Channel != nil {
+	if e.Channel() != nil {
+		c := *s.Channels[0]
+		c.Added = slices.Concat(p.Add, p.Remove)
 		s.Channels, s.Changes = []*preflight.Channel{&c}, e.changes(p)
 	}
 	return &s
@@ -71,23 +55,6 @@ func requiredProcesses(p *plan.Plan, service string, color sdk.Color) int {
 		}
 	}
 	return 1
-}
-
-// reportsFromCounts returns an empty report for each counted process, for a caller that has no reports.
-func (e Estate) reportsFromCounts() (reports []sdk.Report) {
-	add := func(service string, color sdk.Color, count int) {
-		for range count {
-			reports = append(reports, sdk.Report{Identity: sdk.Identity{Service: service, Color: color, Boot: strconv.Itoa(len(reports))}})
-		}
-	}
-	for _, service := range sortedKeys(e.Processes) {
-		add(service, sdk.Blue, e.Processes[service].Blue)
-		add(service, sdk.Green, e.Processes[service].Green)
-	}
-	for _, service := range sortedKeys(e.Neutral) {
-		add(service, sdk.Neutral, e.Neutral[service])
-	}
-	return reports
 }
 
 // UnevenTopicRisk returns the risk of a consumer group in which some processes do not subscribe to a

@@ -4,9 +4,11 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/bluegreen-go/bluegreen/internal/control/fleet"
 	"github.com/bluegreen-go/bluegreen/internal/control/plan"
 	"github.com/bluegreen-go/bluegreen/internal/control/response"
 	"github.com/bluegreen-go/bluegreen/internal/message"
+	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 var (
@@ -24,20 +26,23 @@ func (f *Forecast) addSkips(p *plan.Plan, e Estate) {
 
 // replacesRelease reports whether a new release would continue from an unfinished one.
 func (e Estate) replacesRelease() bool {
-	return e.Channel != nil && e.Processes != nil && e.Channel.IsActive()
+	return e.Channel() != nil && e.Channel().IsActive()
 }
 
 // skippedByFix names the steps that the release would skip because users are waiting for it.
 func skippedByFix(p *plan.Plan, e Estate) message.Message {
-	if e.Channel == nil || e.Processes == nil {
+	if e.Channel() == nil {
 		return message.Message{}
 	}
 	if e.replacesRelease() {
-		return response.SkippedByReplacement(e.Channel.Release.ID)
+		return response.SkippedByReplacement(e.Channel().Release.ID)
 	}
-	silent := slices.DeleteFunc(slices.Clone(e.Channel.Services), func(service string) bool {
-		count := e.Processes[service]
-		return min(count.Blue, count.Green) > 0 || slices.Contains(p.Add, service)
+	count := fleet.CountProcesses(fleet.ListProcesses(e.Reports))
+	silent := slices.DeleteFunc(slices.Clone(e.Channel().Services), func(service string) bool {
+		runsOn := func(c sdk.Color) bool {
+			return count[fleet.ServiceColorKey(sdk.Identity{Service: service, Color: c})] > 0
+		}
+		return runsOn(sdk.Blue) && runsOn(sdk.Green) || slices.Contains(p.Add, service)
 	})
 	if len(silent) == 0 {
 		return message.Message{}

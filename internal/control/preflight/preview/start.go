@@ -25,8 +25,8 @@ func startRisks(p *plan.Plan, e Estate, hasPlainCallers bool) (found []Risk) {
 	if hasPlainCallers {
 		found = append(found, newRisk(field, riskStartBelowWeights.New(oneIn), remedySDKAtEntry.New()))
 	}
-	if e.Channel != nil && e.Channel.Key != "" {
-		found = append(found, newRisk(field, riskStartWithKey.New(e.Channel.Key, oneIn), remedyHigherStartRate.New()))
+	if e.Channel() != nil && e.Channel().Key != "" {
+		found = append(found, newRisk(field, riskStartWithKey.New(e.Channel().Key, oneIn), remedyHigherStartRate.New()))
 	}
 	return found
 }

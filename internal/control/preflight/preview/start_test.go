@@ -16,9 +16,9 @@ func TestForecastNamesTheLimitsOfALargeRelease(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, size := range []int{10, 3000} {
-		e := Estate{Channel: newIdleChannel(p, []string{"order"}), Traffic: map[string]float64{"order": float64(size)}}
-		e.Channel.Key, e.Reports = "user", slices.Repeat([]sdk.Report{{Identity: sdk.Identity{Service: "order"}}}, size)
-		f, err := Look(p, e)
+		e := newEstate(newIdleChannel(p, []string{"order"})).withTraffic(map[string]float64{"order": float64(size)})
+		e.Channel().Key, e.Reports = "user", slices.Repeat([]sdk.Report{{Identity: sdk.Identity{Service: "order"}}}, size)
+		f, err := lookAt(p, e)
 		if err != nil {
 			t.Fatal(err)
 		}

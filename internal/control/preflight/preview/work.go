@@ -29,14 +29,14 @@ var (
 
 // addWork adds the consumer groups and jobs of the running code.
 func (f *Forecast) addWork(p *plan.Plan, e Estate) {
-	if e.Channel == nil {
+	if e.Channel() == nil {
 		return
 	}
 	migrates := map[difference.WorkName]bool{}
-	for _, g := range preflight.PendingGroups(p, e.Channel, e.Reports, e.changes(p)) {
+	for _, g := range preflight.PendingGroups(p, e.Channel(), e.Reports, e.changes(p)) {
 		migrates[g.WorkName] = g.Obstacle.IsZero()
 	}
-	for _, w := range difference.Compare(e.Channel, e.Reports, nil).Work() {
+	for _, w := range difference.Compare(e.Channel(), e.Reports, nil).Work() {
 		f.Work = append(f.Work, describeWork(p, e, w, migrates[w.WorkName]))
 	}
 }

@@ -19,14 +19,14 @@ func TestWorkOfTheNewCode(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	e := Estate{Channel: newIdleChannel(p, []string{"order"})}
+	e := newEstate(newIdleChannel(p, []string{"order"}))
 	for _, c := range sdk.Colors {
 		e.Reports = append(e.Reports, sdk.Report{Identity: sdk.Identity{Service: "order", Color: c}, Sections: map[string][]json.RawMessage{inventory.Section: {fmt.Appendf(nil, `{
 			"groups": {"audit": {"divides": true, "topics": {"t": {"colors": true}}}, "cache": {"broadcast": true}, "index": {"divides": true, "topics": {"t": {"queues": 8}}},
 				"mixed": {"divides": %t, "topics": {"t": {}}}, "tags": {"divides": true, "topics": {"t": {"queues": 2, "selector": "tags %s"}}}},
 			"jobs": {"settle": "", "sweep": ""}, "shards": {"settle": 1, "sweep": 8}}`, c == sdk.Blue, c)}}})
 	}
-	f, err := Look(p, e)
+	f, err := lookAt(p, e)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -42,7 +42,7 @@ func TestWorkOfTheNewCode(t *testing.T) {
 		}
 	}
 	want := &sdk.WorkRamp{Color: sdk.Blue, Groups: []string{"order/index"}, Jobs: []string{"order/settle", "order/sweep"}}
-	if got := difference.Compare(e.Channel, e.Reports, nil).WorkRamp(sdk.Blue, p.Ramps); !reflect.DeepEqual(got, want) {
+	if got := difference.Compare(e.Channel(), e.Reports, nil).WorkRamp(sdk.Blue, p.Ramps); !reflect.DeepEqual(got, want) {
 		t.Errorf("the rules get %+v, want %+v", got, want)
 	}
 }
@@ -54,12 +54,12 @@ func TestMigrationOfAGroupThatIsNotRamped(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	e := Estate{Channel: newIdleChannel(p, []string{"order"})}
+	e := newEstate(newIdleChannel(p, []string{"order"}))
 	for _, c := range sdk.Colors {
 		sections := map[string][]json.RawMessage{inventory.Section: {json.RawMessage(`{"groups": {"stock": {"topics": {"t": {}}}}}`)}}
 		e.Reports = append(e.Reports, sdk.Report{Identity: sdk.Identity{Service: "order", Color: c}, Sections: sections})
 	}
-	f, err := Look(p, e)
+	f, err := lookAt(p, e)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -86,7 +86,7 @@ func TestDefaultMigrationCoversOnlyWhatIsChangedAndSafe(t *testing.T) {
 		"migrate: true":            {"pay: v2}}, messages: {migrate: true}", "%DLQ%stock", false, migrates},
 		"migrate: false":           {"order: v2}}, messages: {migrate: false}", "t", true, "the plan has migrate: false"},
 	} {
-		e := Estate{Channel: newIdleChannel(&plan.Plan{Channel: "shop"}, []string{"order", "pay"})}
+		e := newEstate(newIdleChannel(&plan.Plan{Channel: "shop"}, []string{"order", "pay"}))
 		e.Reports = []sdk.Report{{Identity: sdk.Identity{Service: "ops"}, Messages: sdk.Messages{Consumers: []sdk.Consumer{{Group: "alarm", Topics: []string{tt.topicOfAlarm}}}}}}
 		for _, c := range sdk.Colors {
 			e.Reports = append(e.Reports, sdk.Report{
@@ -110,19 +110,19 @@ func TestMissingTopicIsARiskAndADifference(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	e := Estate{Channel: newIdleChannel(p, []string{"order"})}
+	e := newEstate(newIdleChannel(p, []string{"order"}))
 	for _, c := range sdk.Colors {
 		section := fmt.Appendf(nil, `{"groups": {"audit": {"topics": {"both": {"missing": true}, "one": {"missing": %t}}}}}`, c == sdk.Blue)
 		e.Reports = append(e.Reports, sdk.Report{Identity: sdk.Identity{Service: "order", Color: c}, Sections: map[string][]json.RawMessage{inventory.Section: {section}}})
 	}
-	f, err := Look(p, e)
+	f, err := lookAt(p, e)
 	if err != nil {
 		t.Fatal(err)
 	}
 	if got := fmt.Sprint(f.Risks); strings.Count(got, "which does not exist") != 2 {
 		t.Errorf("got %s, want each topic once", got)
 	}
-	if got, want := difference.Join(difference.Compare(e.Channel, e.Reports, nil).List(sdk.Blue), "; "), "order: missing topic one in group audit"; got != want {
+	if got, want := difference.Join(difference.Compare(e.Channel(), e.Reports, nil).List(sdk.Blue), "; "), "order: missing topic one in group audit"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
@@ -132,12 +132,12 @@ func TestMissingGroupOfTheChannelIsARisk(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	e := Estate{Channel: newIdleChannel(p, []string{"order"})}
+	e := newEstate(newIdleChannel(p, []string{"order"}))
 	section := json.RawMessage(`{"group": "audit", "missing": [{"group": "audit__blue", "broker": "b", "reason": "no right"}]}`)
 	for _, id := range []sdk.Identity{{Service: "order", Color: sdk.Blue}, {Service: "order", Lane: "test"}, {Service: "mail"}} {
 		e.Reports = append(e.Reports, sdk.Report{Identity: id, Sections: map[string][]json.RawMessage{inventory.GroupStateSection: {section}}})
 	}
-	f, err := Look(p, e)
+	f, err := lookAt(p, e)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -27,7 +27,7 @@ func lookAtWorkers(t *testing.T, reports ...sdk.Report) *Forecast {
 	if err != nil {
 		t.Fatal(err)
 	}
-	f, err := Look(p, Estate{Channel: newIdleChannel(p, []string{"order"}), Reports: reports})
+	f, err := lookAt(p, newEstate(newIdleChannel(p, []string{"order"}), reports...))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -210,7 +210,9 @@ func lintPlan(name, content string) ([]store.Finding, error) {
 		if s.Stage != "" {
 			where += ", stage " + s.Stage
 		}
-		f, err := preview.Look(s.Plan, preview.Estate{Jitter: sdk.DefaultJitter, Now: time.Now()})
+		e := preview.Offline(time.Now())
+		e.Jitter = sdk.DefaultJitter
+		f, err := preview.Look(s.Plan, e)
 		if err != nil {
 			return nil, err
 		}

@@ -95,7 +95,7 @@ It changes nothing.`,
 // previewPlan returns the forecast for a release.
 func previewPlan(ctx context.Context, client *session.Client, stage *input.Stage, offline bool) (previewResult, error) {
 	p := stage.Plan
-	e, unknown := preview.Estate{Now: time.Now()}, "--offline"
+	e, unknown := preview.Offline(time.Now()), "--offline"
 	var risks []preview.Risk
 	if !offline {
 		unknown = ""
@@ -121,7 +121,7 @@ func previewPlan(ctx context.Context, client *session.Client, stage *input.Stage
 		if result.Apply, err = releases.PreviewBegin(ctx, stage.PlanText, stage.Stage); err != nil {
 			return err
 		}
-		if result.Apply.Replaces != "" && e.Channel.IsActive() {
+		if result.Apply.Replaces != "" && e.Channel().IsActive() {
 			if err := result.forecastReplacement(e, risks); err != nil {
 				return err
 			}
@@ -154,11 +154,11 @@ func readPreviewData(ctx context.Context, client *session.Client, p *plan.Plan, 
 	ctx, cancel := context.WithTimeout(ctx, previewTimeout)
 	defer cancel()
 	return client.WithStore(ctx, func(s *store.Store, _ *connect.Connection) error {
-		data, reports, err := status.PreviewData(ctx, s, p.Channel)
+		data, err := status.PreviewData(ctx, s, p.Channel)
 		if err != nil {
 			return err
 		}
-		*e, *risks = data, sources.SubscriptionRisks(reports, data.Channel.Services)
+		*e, *risks = data, sources.SubscriptionRisks(data.Reports, data.Channel().Services)
 		warning, err := release.NewRunner(s).OlderPlanWarning(ctx, p)
 		if warning != "" {
 			*risks = append(*risks, preview.Risk{Field: "release", Text: message.Text("warning: " + warning), Mend: message.Text("apply it only if you want to go back"), Code: "older-plan"})
