@@ -6,6 +6,8 @@ import (
 	"os"
 	"strings"
 	"sync"
+
+	"golang.org/x/term"
 )
 
 // Escape sequences that erase the rest of a line, and of the screen.
@@ -55,7 +57,7 @@ func (c *console) drawStatus(text string) {
 	if text == "" && c.drawnLines == 0 {
 		return
 	}
-	const lineUp, wrapOff, wrapOn = "\x1b[A", "\x1b[?7l", "\x1b[?7h" // wide characters would wrap in spite of the cut
+	const lineUp, wrapOff, wrapOn = "\x1b[A", "\x1b[?7l", "\x1b[?7h" // some terminals give "…" two columns
 	back := "\r" + strings.Repeat(lineUp, max(0, c.drawnLines-1))
 	if text == "" {
 		c.drawnLines = 0
@@ -77,8 +79,8 @@ func FitToTerminal(text string, columns, rows int) string {
 	}
 	var b strings.Builder
 	for _, line := range lines {
-		if r := []rune(line); columns > 1 && len(r) > columns {
-			line = string(r[:columns-1]) + "…"
+		if columns > 1 && displayWidth(line) > columns {
+			line = cutToWidth(line, columns-1) + "…"
 		}
 		b.WriteString(line + ClearToLineEnd + "\n")
 	}
@@ -88,12 +90,12 @@ func FitToTerminal(text string, columns, rows int) string {
 // DetectTerminal returns a function that returns the size of the terminal f. It returns nil if f is not a
 // terminal that supports cursor movement.
 func DetectTerminal(f *os.File) func() (columns, rows int) {
-	info, err := f.Stat()
-	if err != nil || info.Mode()&os.ModeCharDevice == 0 || os.Getenv("TERM") == "dumb" || os.Getenv("TERM") == "" {
+	size := func() (columns, rows int) {
+		columns, rows, _ = term.GetSize(int(f.Fd())) // both are 0 after an error
+		return columns, rows
+	}
+	if columns, rows := size(); columns == 0 && rows == 0 || os.Getenv("TERM") == "dumb" || os.Getenv("TERM") == "" {
 		return nil
 	}
-	if columns, rows := terminalSize(f); columns == 0 && rows == 0 {
-		return nil // another device
-	}
-	return func() (int, int) { return terminalSize(f) }
+	return size
 }

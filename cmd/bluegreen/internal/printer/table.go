@@ -28,7 +28,7 @@ func WriteTable(out io.Writer, rows [][]string) {
 	for _, row := range rows {
 		widths = append(widths, make([]int, max(0, len(row)-len(widths)))...)
 		for i, cell := range row {
-			widths[i] = max(widths[i], utf8.RuneCountInString(cell))
+			widths[i] = max(widths[i], displayWidth(cell))
 		}
 	}
 	headings := make([]string, len(widths))
@@ -54,13 +54,13 @@ func writeWideRow(out io.Writer, row, headings []string, widths []int) {
 	var line strings.Builder
 	var below []string
 	for i, cell := range row {
-		if utf8.RuneCountInString(line.String())+longest([]string{cell, headings[i]}) > maxLineWidth {
+		if displayWidth(line.String())+longest([]string{cell, headings[i]}) > maxLineWidth {
 			if cell != "" && cell != headings[i] {
 				below = append(below, strings.TrimPrefix(headings[i]+": ", ": ")+cell)
 			}
 			cell = ""
 		}
-		fmt.Fprintf(&line, "%-*s", widths[i]+columnGap, cell)
+		line.WriteString(cell + strings.Repeat(" ", widths[i]+columnGap-displayWidth(cell)))
 	}
 	fmt.Fprintln(out, strings.TrimRight(line.String(), " "))
 	for _, text := range below {
@@ -68,7 +68,7 @@ func writeWideRow(out io.Writer, row, headings []string, widths []int) {
 	}
 }
 
-// WriteIndented writes a text in indented lines of at most 120 characters. Words stay whole.
+// WriteIndented writes a text in indented lines of at most 120 columns. Words stay whole.
 func WriteIndented(out io.Writer, text string) {
 	prefix := indent
 	for _, line := range wrapWords(LocalTimes(text), maxLineWidth-len(indent)-columnGap) {
@@ -78,13 +78,18 @@ func WriteIndented(out io.Writer, text string) {
 }
 
 func alignColumns(rows [][]string) (lines []string) {
+	const filler = "\uffff" // no text has it; tabwriter counts characters, so it stands for the second column of a wide one
 	var b strings.Builder
 	w := tabwriter.NewWriter(&b, 0, 0, columnGap, ' ', 0)
 	for _, row := range rows {
-		fmt.Fprintln(w, strings.Join(row, "\t"))
+		var cells []string
+		for _, cell := range row {
+			cells = append(cells, cell+strings.Repeat(filler, displayWidth(cell)-utf8.RuneCountInString(cell)))
+		}
+		fmt.Fprintln(w, strings.Join(cells, "\t"))
 	}
 	_ = w.Flush()
-	for line := range strings.Lines(b.String()) {
+	for line := range strings.Lines(strings.ReplaceAll(b.String(), filler, "")) {
 		lines = append(lines, strings.TrimRight(line, " \n"))
 	}
 	return lines
@@ -92,17 +97,17 @@ func alignColumns(rows [][]string) (lines []string) {
 
 func longest(texts []string) (n int) {
 	for _, text := range texts {
-		n = max(n, utf8.RuneCountInString(text))
+		n = max(n, displayWidth(text))
 	}
 	return n
 }
 
-func wrapWords(text string, width int) (lines []string) {
-	if utf8.RuneCountInString(text) <= width {
+func wrapWords(text string, columns int) (lines []string) {
+	if displayWidth(text) <= columns {
 		return []string{text}
 	}
 	for word := range strings.FieldsSeq(text) {
-		if last := len(lines) - 1; last >= 0 && utf8.RuneCountInString(lines[last]+" "+word) <= width {
+		if last := len(lines) - 1; last >= 0 && displayWidth(lines[last]+" "+word) <= columns {
 			lines[last] += " " + word
 		} else {
 			lines = append(lines, word)

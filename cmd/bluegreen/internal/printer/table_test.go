@@ -28,3 +28,22 @@ func TestTableFitsAndKeepsAllWords(t *testing.T) {
 		}
 	}
 }
+
+func TestChineseCharactersTakeTwoColumns(t *testing.T) {
+	long := strings.Repeat("长", 55)
+	for _, tt := range []struct {
+		rows [][]string
+		want string
+	}{
+		{[][]string{{"BY", "NOTE"}, {"张三（运维）", "回滚"}, {"ann", "ok"}}, "BY            NOTE\n张三（运维）  回滚\nann           ok\n"},
+		{[][]string{{"BY", "AT", "NOTE"}, {"张三（运维）", "1", long}, {"ann", "2", "ok"}}, "BY            AT  NOTE\n张三（运维）  1\n    NOTE:\n      " + long + "\nann           2   ok\n"},
+	} {
+		var out strings.Builder
+		if WriteTable(&out, tt.rows); out.String() != tt.want {
+			t.Errorf("got\n%swant\n%s", &out, tt.want)
+		}
+	}
+	if got, want := FitToTerminal("a回滚回滚", 7, 0), "a回滚…"+ClearToLineEnd+"\n"; got != want {
+		t.Errorf("cut to 7 columns: got %q, want %q", got, want)
+	}
+}
