@@ -129,7 +129,8 @@ func TestLintDetectsFileKinds(t *testing.T) {
 			{manualPlan, exit.OK, []string{": a release's plan\n", "notice: "}},
 			{wide, exit.OK, []string{": a release's plan\n"}},
 			{`{"apiVersion": "bluegreen/v1", "channel": "c", "release": "r1", "first": "bleu", "deploy": {"manual": true}}`, exit.ProblemsFound, []string{": a release's plan\n", "did you mean blue?"}},
-			{gbk, exit.ProblemsFound, []string{`line 1 is not UTF-8 but seems to be GBK ("# 先发布蓝"): save the file as UTF-8`}},
+			{gbk, exit.ProblemsFound, []string{"line 1 is not text in UTF-8: save the file as plain text in UTF-8"}},
+			{"\xd3\xc3\xbb\xa7\xb1\xe0\xba\xc5\r10086\r10010\r", exit.OK, []string{": a list of ids\n"}}, // GBK
 			{"entry:\n  - {name: vip, color: blue, when: [{attribute: city, in: [杭州，上海]}]}\n", exit.OK, []string{": gray rules\n", `notice: `, `line 2: "杭州，上海" is read as one value because the comma is full-width; for 2 values write 杭州, 上海`}},
 			{"when: [{attribute: user, in: [ann]}]\n", exit.OK, []string{": conditions of a lane\n", "no problems found"}},
 			{"apiVersion: bluegreen/v1\nchannel: shop\nrevision: 7\nstate: idle\nservices: [cart]\nshare: {blue: 1, green:99}\n", exit.ProblemsFound, []string{": a channel's document\n", "a space is missing after the colon: write green: 99"}},

@@ -14,6 +14,7 @@ import (
 	"strings"
 
 	"github.com/bluegreen-go/bluegreen/internal/input/jsonstream"
+	"github.com/bluegreen-go/bluegreen/internal/input/text"
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
@@ -49,7 +50,7 @@ func Read(r io.Reader, each func(Span)) error {
 		if err != nil {
 			return fmt.Errorf("gzip: %w", err)
 		}
-		return readJSON(zipped, each)
+		return ReadJSON(text.NewReader(zipped), each)
 	case bytes.HasPrefix(magic, zstdMagic):
 		return readZstd(in, each)
 	case len(magic) == 8 && bytes.Equal(magic[lengthPrefixBytes:], zstdMagic):
@@ -57,15 +58,12 @@ func Read(r io.Reader, each func(Span)) error {
 	case len(magic) > lengthPrefixBytes && magic[0] == 0 && magic[lengthPrefixBytes] == resourceSpansTag:
 		return ErrProtobuf
 	}
-	return readJSON(in, each)
+	return ReadJSON(text.NewReader(in), each)
 }
 
-func readJSON(r io.Reader, each func(Span)) error {
-	ahead := bufio.NewReader(r)
-	if mark, _ := ahead.Peek(3); string(mark) == "\ufeff" {
-		_, _ = ahead.Discard(len(mark)) // cannot fail after Peek
-	}
-	d := &decoder{input: jsonstream.New(ahead, maxSpanSize), onSpan: each}
+// ReadJSON is like [Read] for input that is neither compressed nor has a byte order mark.
+func ReadJSON(r io.Reader, each func(Span)) error {
+	d := &decoder{input: jsonstream.New(r, maxSpanSize), onSpan: each}
 	var err error
 	for err == nil {
 		if d.input.Next() == '[' {

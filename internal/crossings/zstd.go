@@ -7,6 +7,8 @@ import (
 	"io"
 
 	"github.com/klauspost/compress/zstd"
+
+	"github.com/bluegreen-go/bluegreen/internal/input/text"
 )
 
 // ErrProtobuf means that a file contains OTLP as protobuf.
@@ -26,7 +28,7 @@ func readZstd(r io.Reader, each func(Span)) error {
 		return fmt.Errorf("zstd: %w", err)
 	}
 	defer plain.Close()
-	return readJSON(plain, each)
+	return ReadJSON(text.NewReader(plain), each)
 }
 
 // recordReader reads the content of records that begin with their length. The Collector's file

@@ -93,11 +93,11 @@ func readBody(w http.ResponseWriter, req *http.Request) ([]byte, error) {
 }
 
 func fromJSON(body []byte) (spans []crossings.Span, err error) {
-	// Read would decompress the body again, without a limit.
-	if text := bytes.TrimLeft(body, "\ufeff \t\r\n"); len(text) > 0 && text[0] != '{' && text[0] != '[' {
+	body = bytes.TrimPrefix(body, []byte("\ufeff"))
+	if text := bytes.TrimLeft(body, " \t\r\n"); len(text) > 0 && text[0] != '{' && text[0] != '[' {
 		return nil, errors.New("the body is not JSON; if it is compressed, set Content-Encoding: gzip")
 	}
-	err = crossings.Read(bytes.NewReader(body), func(s crossings.Span) {
+	err = crossings.ReadJSON(bytes.NewReader(body), func(s crossings.Span) {
 		if len(spans) <= MaxSpans {
 			spans = append(spans, s)
 		}

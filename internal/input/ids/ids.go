@@ -15,7 +15,6 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/bluegreen-go/bluegreen/internal/input/text"
 	"github.com/bluegreen-go/bluegreen/internal/input/value"
 )
 
@@ -56,17 +55,14 @@ type Selection struct {
 
 // Read reads the IDs from the content of a file.
 func Read(raw []byte, in Selection) (*List, error) {
-	if text.IsWorkbook(raw) {
+	if IsWorkbook(raw) {
 		return readWorkbook(raw, in)
 	}
 	if in.Sheet != "" {
 		return nil, errors.New("--sheet applies only to Excel workbooks, but the file is not a workbook")
 	}
-	content, err := text.Decode(raw)
-	guess, guessed := errors.AsType[*text.EncodingError](err)
-	if guessed && guess.DecodedText != "" {
-		content = guess.DecodedText
-	} else if err != nil {
+	content, isGBK, err := Decode(raw)
+	if err != nil {
 		return nil, err
 	}
 	t, err := parseTable(content)
@@ -77,8 +73,10 @@ func Read(raw []byte, in Selection) (*List, error) {
 	if err != nil {
 		return nil, err
 	}
-	if guessed && slices.ContainsFunc(l.IDs, containsNonASCII) {
-		return nil, guess // most files contain only ASCII IDs, for which the guessed encoding does not matter
+	if isGBK {
+		if err := checkASCII(l.IDs); err != nil {
+			return nil, err
+		}
 	}
 	return l, nil
 }

@@ -2,6 +2,7 @@ package ids
 
 import (
 	"encoding/csv"
+	"errors"
 	"slices"
 	"strings"
 	"testing"
@@ -97,8 +98,15 @@ func TestEncodings(t *testing.T) {
 		}
 	}
 	raw, _ := simplifiedchinese.GBK.NewEncoder().String("张三\n李四\n")
-	if _, err := Read([]byte(raw), Selection{}); err == nil || !strings.Contains(err.Error(), `line 1 is not UTF-8 but seems to be GBK ("张三"): save the file as UTF-8`) {
+	if _, err := Read([]byte(raw), Selection{}); err == nil || !strings.Contains(err.Error(), `the id "张三" may be misread: save the file as UTF-8`) {
 		t.Errorf("ids in GBK: got %v, want the encoding", err)
+	}
+	for name, raw := range map[string]string{
+		"xls": "\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1\x00", "gzip": "\x1f\x8b\x08\x00", "UTF-16 without a mark": "1\x000\x00\n\x00", "Windows-1252": "Jos\xe9,10086\n",
+	} {
+		if _, err := Read([]byte(raw), Selection{}); !errors.Is(err, errNotAList) {
+			t.Errorf("%s: got %v, want %v", name, err, errNotAList)
+		}
 	}
 }
 

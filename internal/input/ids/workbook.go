@@ -19,6 +19,11 @@ import (
 // maxUnpackedBytes is the maximum size of a workbook after decompression, in bytes.
 const maxUnpackedBytes = 256 << 20
 
+// IsWorkbook reports whether a file is an Excel workbook in the format xlsx.
+func IsWorkbook(raw []byte) bool {
+	return bytes.HasPrefix(raw, []byte("PK\x03\x04")) && bytes.Contains(raw, []byte("xl/"))
+}
+
 // readWorkbook reads the IDs from a sheet of an xlsx file.
 func readWorkbook(raw []byte, in Selection) (l *List, err error) {
 	defer func() {

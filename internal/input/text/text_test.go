@@ -1,8 +1,6 @@
 package text
 
 import (
-	"errors"
-	"io"
 	"os"
 	"path/filepath"
 	"strings"
@@ -26,6 +24,7 @@ func TestDecode(t *testing.T) {
 		}
 		return text
 	}
+	const advice = " is not text in UTF-8: save the file as plain text in UTF-8"
 	plain := "first: blue\n"
 	bare := encoded(unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM).NewEncoder().String(plain))
 	for _, tt := range []struct{ name, raw, want string }{
@@ -33,14 +32,16 @@ func TestDecode(t *testing.T) {
 		{"UTF-8 with a mark", "\ufeff" + sample, sample},
 		{"UTF-16", encoded(little.NewEncoder().String(sample)), sample},
 		{"UTF-16, big-endian", encoded(big.NewEncoder().String(sample)), sample},
-		{"UTF-16 without a mark", bare, plain},
+		{"UTF-16 without a mark", bare, "error: line 1" + advice},
 		{"empty", "", ""},
-		{"lines of an old Mac", "a\rb\r", "a\nb\n"},
-		{"GBK", encoded(simplifiedchinese.GBK.NewEncoder().String("a: b\nfirst: blue # 先发布蓝\n")), `error: line 2 is not UTF-8 but seems to be GBK ("first: blue # 先发布蓝"): save the file as UTF-8`},
-		{"Windows-1252", encoded(charmap.Windows1252.NewEncoder().String("note: é\n")), "error: line 1 is not UTF-8, and its encoding is unknown: save the file as UTF-8"},
-		{"gzip", "\x1f\x8b\x08\x00", "error: the file is compressed by gzip, not text: decompress the file first, for example with gunzip"},
-		{"a workbook", "\xd0\xcf\x11\xe0\xa1", "error: the file is an Excel workbook (xls or password-protected), not text: " + saveAsCSVAdvice},
-		{"binary", "ab\x00\x01\x02cd", "error: the file is binary, not text: want a text file"},
+		{"lines of an old Mac", "a\rb\r", "error: the lines end in CR alone: save the file with the line ends LF or CRLF"},
+		{"one line that a shell has cut from CRLF", "a\r", "a\r"},
+		{"GBK", encoded(simplifiedchinese.GBK.NewEncoder().String("a: b\nfirst: blue # 先发布蓝\n")), "error: line 2" + advice},
+		{"GBK behind a mark and many lines", "\ufeff" + strings.Repeat("a: b\n", 9999) + "\xcf\xc8", "error: line 10000" + advice},
+		{"Windows-1252", encoded(charmap.Windows1252.NewEncoder().String("note: é\n")), "error: line 1" + advice},
+		{"gzip", "\x1f\x8b\x08\x00", "error: line 1" + advice},
+		{"a workbook", "\xd0\xcf\x11\xe0\xa1", "error: line 1" + advice},
+		{"binary", "ab\n\x00\x01\x02\ncd", "error: line 2" + advice},
 	} {
 		got, err := Decode([]byte(tt.raw))
 		if err != nil {
@@ -63,29 +64,11 @@ func TestFile(t *testing.T) {
 	if _, err := ReadFile(name+"x", MaxDataFileSize); !os.IsNotExist(err) {
 		t.Errorf("a file that does not exist: %v", err)
 	}
-	if err := os.WriteFile(name, []byte("PK\x03\x04"), 0o600); err != nil {
+	if err := os.WriteFile(name, []byte("PK\x03\x04\x14\x00"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := ReadFile(name, MaxDataFileSize); err == nil || !strings.HasPrefix(err.Error(), name+": the file is a zip archive") {
+	if _, err := ReadFile(name, MaxDataFileSize); err == nil || !strings.HasPrefix(err.Error(), name+": line 1 is not text") {
 		t.Errorf("an archive: %v", err)
-	}
-}
-
-func TestReader(t *testing.T) {
-	wide, err := unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewEncoder().String("{}\n")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, raw := range []string{"{}\n", "\ufeff{}\n", wide} {
-		if got, err := io.ReadAll(NewReader(strings.NewReader(raw))); string(got) != "{}\n" || err != nil {
-			t.Errorf("%q: got %q, %v", raw, got, err)
-		}
-	}
-	if got, err := io.ReadAll(NewReader(strings.NewReader("\x1f\x8b\x08\xff"))); string(got) != "\x1f\x8b\x08\xff" || err != nil {
-		t.Errorf("compressed: got %q, %v", got, err)
-	}
-	if _, err := io.ReadAll(NewReader(strings.NewReader("{}\n\xcf\xc8\n"))); !errors.Is(err, errNotUTF8) {
-		t.Errorf("GBK: got %v, want %v", err, errNotUTF8)
 	}
 }
 

@@ -1,11 +1,11 @@
 package preview
 
 import (
-	"bufio"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"math"
 	"math/rand/v2"
 	"slices"
@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/input/jsonstream"
+	"github.com/bluegreen-go/bluegreen/internal/input/text"
 	"github.com/bluegreen-go/bluegreen/internal/input/value"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -45,11 +46,7 @@ const exampleRequest = `{"seed": 7, "user": "ann", "attributes": {"user-id": "an
 // ReadTraffic reads a recording: JSON objects, one after the other or in one list. An error contains
 // the field and the line at which its request begins.
 func ReadTraffic(in io.Reader) ([]Request, error) {
-	ahead := bufio.NewReader(in)
-	if mark, _ := ahead.Peek(3); string(mark) == "\ufeff" {
-		_, _ = ahead.Discard(len(mark)) // cannot fail after Peek
-	}
-	r := trafficReader{decoder: jsonstream.New(ahead, maxRequestSize)}
+	r := trafficReader{decoder: jsonstream.New(text.NewReader(in), maxRequestSize)}
 	var err error
 	for err == nil {
 		if r.isList = r.decoder.Next() == '['; r.isList {
@@ -115,15 +112,22 @@ func (r *trafficReader) readRequest() error {
 
 // parseRequest parses valid JSON. If it fails, it returns the name of the wrong field.
 func parseRequest(raw json.RawMessage, times *value.Times) (r Request, field string, err error) {
-	if raw[0] != '{' {
+	members, isObject := parseObject(raw)
+	if !isObject {
 		return r, "", &value.Error{Value: string(raw), Cause: "is not a request", Want: "a value such as " + exampleRequest}
 	}
-	for name, content := range jsonstream.Members(raw) {
-		if err := r.setField(name, content, times); err != nil {
+	for _, name := range slices.Sorted(maps.Keys(members)) {
+		if err := r.setField(name, members[name], times); err != nil {
 			return r, name, err
 		}
 	}
 	return r, "", nil
+}
+
+// parseObject returns the members of a JSON object.
+func parseObject(raw json.RawMessage) (members map[string]json.RawMessage, isObject bool) {
+	err := json.Unmarshal(raw, &members)
+	return members, err == nil && members != nil
 }
 
 // setField sets a field. null and an empty text leave it empty.
@@ -143,17 +147,17 @@ func (r *Request) setField(name string, raw json.RawMessage, times *value.Times)
 		r.Calls = calls
 		return nil
 	}
-	text, err := parseScalar(raw)
+	scalar, err := parseScalar(raw)
 	switch {
 	case err != nil:
 	case field == "user":
-		r.User = text
+		r.User = scalar
 	case field == "at":
-		r.At, err = times.Parse(text)
+		r.At, err = times.Parse(scalar)
 	default:
-		seed, bad := value.Whole(text)
+		seed, bad := value.Whole(scalar)
 		if r.Seed = new(uint32(seed)); bad != nil || seed < 0 || seed > math.MaxUint32 {
-			err = &value.Error{Value: text, Cause: "is not a valid routing seed", Want: fmt.Sprint("a whole number from 0 to ", uint32(math.MaxUint32))}
+			err = &value.Error{Value: scalar, Cause: "is not a valid routing seed", Want: fmt.Sprint("a whole number from 0 to ", uint32(math.MaxUint32))}
 		}
 	}
 	return err
@@ -161,17 +165,18 @@ func (r *Request) setField(name string, raw json.RawMessage, times *value.Times)
 
 // parseAttributes parses an object with single values. An attribute with the value null is missing.
 func parseAttributes(raw json.RawMessage) (map[string]string, error) {
-	if raw[0] != '{' {
+	members, isObject := parseObject(raw)
+	if !isObject {
 		return nil, &value.Error{Value: string(raw), Cause: "is not an object", Want: `one such as {"user-id": "ann"}`}
 	}
 	all := map[string]string{}
-	for name, v := range jsonstream.Members(raw) {
-		text, err := parseScalar(v)
+	for _, name := range slices.Sorted(maps.Keys(members)) {
+		scalar, err := parseScalar(members[name])
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", name, err)
 		}
-		if string(v) != "null" {
-			all[name] = text
+		if string(members[name]) != "null" {
+			all[name] = scalar
 		}
 	}
 	return all, nil
@@ -183,7 +188,9 @@ func parseScalar(raw json.RawMessage) (string, error) {
 	case '{', '[':
 		return "", &value.Error{Value: string(raw), Cause: "is not a single value", Want: "a text or a number"}
 	case '"':
-		return jsonstream.Unquote(raw), nil
+		var unquoted string
+		err := json.Unmarshal(raw, &unquoted)
+		return unquoted, err
 	}
 	return string(raw), nil
 }

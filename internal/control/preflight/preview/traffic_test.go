@@ -43,6 +43,7 @@ func TestReadTrafficErrorsNameLineAndField(t *testing.T) {
 		"{}\n{\"seed\": 1\n{}\n":                       "line 2: not valid JSON",
 		"[{},\n{\"seed\" 1}]":                          "line 2: not valid JSON",
 		"[{},\n{}":                                     "line 2: not valid JSON",
+		"{}\nnull":                                     `line 2: "null" is not a request`,
 		"{}\n7":                                        `line 2: "7" is not a request`,
 		"{}\n{\"user\": \"" + strings.Repeat("x", 1e5): "line 2: the request is larger than the limit of 64 KiB",
 	} {

@@ -109,6 +109,12 @@ var yamlKeyPattern = regexp.MustCompile(`(?m)^[ \t{\[-]*"?[A-Za-z]+"?[:：]( |\r
 // mayBeIDList reports whether a file that is no known document can be a list of IDs.
 func mayBeIDList(content string) bool { return !yamlKeyPattern.MatchString(content) }
 
+// isIDListInOtherText reports whether a file that package text refuses can be a list of IDs.
+func isIDListInOtherText(raw []byte) bool {
+	content, _, err := ids.Decode(raw)
+	return err == nil && mayBeIDList(content)
+}
+
 // detectJSONKind detects the kind of a JSON file by its first object. It returns nil if the fields must
 // decide, as in YAML.
 func detectJSONKind(content string) *fileKind {
@@ -144,8 +150,7 @@ func lintFile(name string) (kind string, found []store.Finding, err error) {
 		return "", nil, err
 	}
 	content, err := text.Decode(raw)
-	guess, isGuessed := errors.AsType[*text.EncodingError](err)
-	if text.IsWorkbook(raw) || isGuessed && guess.DecodedText != "" && mayBeIDList(guess.DecodedText) { // only IDs are read from such files
+	if ids.IsWorkbook(raw) || err != nil && isIDListInOtherText(raw) { // only IDs are read from such files
 		found, err = lintIDs(name, string(raw))
 		return idFileKind.name, found, err
 	}

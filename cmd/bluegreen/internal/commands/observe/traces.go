@@ -16,7 +16,6 @@ import (
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/session"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/usage"
 	"github.com/bluegreen-go/bluegreen/internal/crossings"
-	"github.com/bluegreen-go/bluegreen/internal/input/text"
 	"github.com/bluegreen-go/bluegreen/internal/input/value"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -150,7 +149,7 @@ func readTraces(ctx context.Context, out *printer.Printer, name string, c *cross
 		defer func() { _ = file.Close() }() // errors of a file that was only read do not matter
 		in = file
 	}
-	err := crossings.Read(text.NewReader(interruptibleReader{ctx, in}), func(s crossings.Span) { c.Add(s, time.Time{}) })
+	err := crossings.Read(interruptibleReader{ctx, in}, func(s crossings.Span) { c.Add(s, time.Time{}) })
 	if errors.Is(err, io.ErrUnexpectedEOF) {
 		out.Logf("file %s is truncated; only its complete records were read\n", name)
 		return nil
