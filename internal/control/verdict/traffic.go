@@ -57,9 +57,11 @@ func ReadTraffic(ch *sdk.Channel, reports []sdk.Report, now time.Time) *Traffic 
 				t.add(s, k.Kind, in)
 			}
 		}
-		for in := range fleet.IntervalsOf(aggregate.Key{Service: s.Name, Kind: outcome.Canceled}) { // these calls show as failed
-			in.Interval = &outcome.Interval{From: in.From, To: in.To, Counts: outcome.Counts{Failed: in.Failed}}
-			t.add(s, outcome.Attempt, in)
+		for _, k := range s.BlamedEvents() {
+			for in := range fleet.IntervalsOf(k) {
+				in.Interval = &outcome.Interval{From: in.From, To: in.To, Counts: k.Kind.Effect(in.Counts, outcome.FullScope)}
+				t.add(s, k.Kind.Among(), in)
+			}
 		}
 	}
 	t.completeWholeChannel(ch.Services)

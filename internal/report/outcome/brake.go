@@ -80,13 +80,14 @@ type brakeSubject struct {
 
 // count adds requests that have ended.
 func (b *brake) count(k Key, counts Counts) {
-	subject := Key{Kind: k.Kind.Base(), Name: k.Name}
-	if b.color == 0 || subject.Kind != Entry && subject.Kind != Attempt {
+	subject := Key{Kind: k.Kind.Among(), Name: k.Name}
+	if b.color == 0 || !k.Kind.HasEffect() || subject.Kind != Entry && subject.Kind != Attempt {
 		return
 	}
 	if b.subjects[subject] == nil {
 		b.subjects[subject] = &brakeSubject{}
 	}
+	counts = k.Kind.Effect(counts, FullScope)
 	if counts.Latencies = (Histogram{}); k.Color == b.color {
 		b.subjects[subject].newCode.Add(counts)
 	} else {

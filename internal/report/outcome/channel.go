@@ -164,7 +164,7 @@ func (c *Channel) collectNewCounts(now time.Time) {
 			s.intervals = mergeOldIntervals(append(s.intervals, Interval{slot, slot + 1, counts}), slot)
 		}
 		c.requestCount.Add(counts.Ended)
-		c.brake.count(k.asCorrection(counts))
+		c.brake.count(k, counts)
 		if c.isPrompt[k.Color] {
 			c.promptCount.Add(counts.Ended)
 		}

@@ -15,5 +15,6 @@
 // only then and for a bad request or that of a tester.
 package outcome
 
-// Files: channel.go counts in intervals, totals.go by operation, and window.go selects what is reported. brake.go is
+// Files: kind.go says how each kind of count enters a sum.
+// channel.go counts in intervals, totals.go by operation, and window.go selects what is reported. brake.go is
 // the brake, and lost.go applies its score to a colour that Nacos has lost. example.go selects the examples.

@@ -14,135 +14,6 @@ func SlotOf(t time.Time) Slot { return Slot(t.Unix() / int64(SlotLength/time.Sec
 // Time returns the time at which the slot begins.
 func (s Slot) Time() time.Time { return time.Unix(int64(s)*int64(SlotLength/time.Second), 0) }
 
-// Kind says what a [Stream] counts.
-type Kind uint8
-
-// The kinds. Their numbers are part of the report's format.
-const (
-	// Call is a call that a service of the channel has served for a caller with the SDK. The name
-	// is that of the method.
-	Call Kind = iota
-	// Entry is a whole request in the process that has decided its colour.
-	Entry
-	// Message is a message in a handler. The name is that of the base group.
-	Message
-	// Job is a run of a job's shard. The name is that of the job.
-	Job
-	// Attempt is one attempt of a call, as its caller has seen it. The name is that of the called
-	// service. Attempts show a service that hangs or has crashed, and so reports nothing.
-	Attempt
-	// Log is a logged error. It always counts as failed.
-	Log
-
-	// The outer kinds count what earlier versions do not see: requests that middleware has ended, answers that
-	// came too late, and streams that have failed after they were opened. Earlier readers skip these kinds.
-	// So the release that updates the SDK compares the same requests on both colours.
-	outerCall
-	outerEntry
-	outerAttempt
-
-	// The cut kinds count answers that the server could not send whole. They always count as failed. Earlier
-	// versions take them for successes, and earlier readers skip these kinds.
-	cutCall
-	cutEntry
-	cutAttempt
-
-	// The next three kinds mark requests that another kind has counted too, as earlier versions do. So earlier readers
-	// lose nothing. They always count as failed.
-
-	// Left is an [Entry] whose client has left before the answer began. It has no name.
-	Left
-	// Canceled is an [Attempt] that its caller has cancelled, and that counts against the called service.
-	Canceled
-	// Retracted is an [Attempt] that has counted as failed only because its caller has cancelled it.
-	Retracted
-
-	// The midway kinds count the cut answers that only a process with [History.CountsMidway] notices: a body without a
-	// length that meets its write deadline, and one that is too long for HTTP/2. They also count the attempt of an entry
-	// whose own answer is cut. Earlier readers skip these kinds.
-	midwayCall
-	midwayEntry
-	midwayAttempt
-
-	kindCount
-)
-
-// Outer returns the kind that counts the outer results of a [Call], an [Entry] or an [Attempt]. It returns
-// other kinds as they are.
-func (k Kind) Outer() Kind {
-	switch k {
-	case Call:
-		return outerCall
-	case Entry:
-		return outerEntry
-	case Attempt:
-		return outerAttempt
-	}
-	return k
-}
-
-// Cut is like [Kind.Outer] for answers that the server could not send whole.
-func (k Kind) Cut() Kind {
-	switch k.Base() {
-	case Call:
-		return cutCall
-	case Entry:
-		return cutEntry
-	case Attempt:
-		return cutAttempt
-	}
-	return k
-}
-
-// Midway is like [Kind.Cut] for the answers that earlier versions do not take for cut.
-func (k Kind) Midway() Kind {
-	switch k.Base() {
-	case Call:
-		return midwayCall
-	case Entry:
-		return midwayEntry
-	case Attempt:
-		return midwayAttempt
-	}
-	return k
-}
-
-// Base reverses [Kind.Outer], [Kind.Cut] and [Kind.Midway].
-func (k Kind) Base() Kind {
-	switch k {
-	case outerCall, cutCall, midwayCall:
-		return Call
-	case outerEntry, cutEntry, midwayEntry:
-		return Entry
-	case outerAttempt, cutAttempt, midwayAttempt:
-		return Attempt
-	}
-	return k
-}
-
-// IsOuter reports whether k counts outer results.
-func (k Kind) IsOuter() bool { return outerCall <= k && k <= outerAttempt }
-
-// IsCut reports whether k counts answers that the server could not send whole.
-func (k Kind) IsCut() bool { return cutCall <= k && k <= cutAttempt || k.IsMidway() }
-
-// IsMidway reports whether only a process with [History.CountsMidway] counts k.
-func (k Kind) IsMidway() bool { return midwayCall <= k && k <= midwayAttempt }
-
-// Among returns the kind of the requests among which those of k are the bad ones. It returns k if that counts
-// good requests too.
-func (k Kind) Among() Kind {
-	switch {
-	case k == Left:
-		return Entry
-	case k == Canceled, k == Retracted:
-		return Attempt
-	case k.IsCut():
-		return k.Base()
-	}
-	return k
-}
-
 // Color has the values of sdk.Color.
 type Color = uint8
 
@@ -201,6 +72,14 @@ type History struct {
 	// CountsMidway means that the process counts the midway kinds.
 	CountsMidway bool
 	Streams      []Stream
+}
+
+// Scope returns the kinds that the process counts, if its version is supported.
+func (h *History) Scope() Scope {
+	if h.CountsMidway {
+		return WithMidway
+	}
+	return WithDelivery
 }
 
 // minIntervalAgeFactor is the least age of an interval, as a multiple of its length.

@@ -16,6 +16,9 @@ const (
 // Leaving is the name of [Left] in a plan. That of [Canceled] is [Cancellation].
 const Leaving = "left"
 
+// CanceledMeasure is the [Kind.Measure] of [Canceled].
+const CanceledMeasure = "canceled"
+
 // IsCanceled reports whether a context was cancelled. A deadline that has passed is no cancellation.
 func IsCanceled(ctx context.Context) bool { return errors.Is(ctx.Err(), context.Canceled) }
 
@@ -25,7 +28,7 @@ func (c *Channel) CountLeft(color Color, seed uint32) {
 }
 
 // CountCanceledAttempt replaces [Channel.CountAttempt] for an attempt that its caller has cancelled. r.HasFailed is
-// the result that earlier versions count, which differs between the adapters. isBlamed is the result that applies.
+// the adapter's own result, which is taken back. isBlamed is the result that applies.
 func (c *Channel) CountCanceledAttempt(r *Request, isBlamed bool) {
 	if c.Count(r.Key, r.Seed, r.HasFailed, Untimed) && r.HasFailed {
 		c.stream(Key{Retracted, r.Color, r.Name}).failed.Add(1)
@@ -34,30 +37,3 @@ func (c *Channel) CountCanceledAttempt(r *Request, isBlamed bool) {
 		c.offerExample(r.Key, Mark{FailedAs, Cancellation}, r)
 	}
 }
-
-// AsCorrection returns a stream of [Canceled] or [Retracted] as one of attempts that has no requests, and only changes
-// the number of failures. It returns other streams as they are. A sum with corrections needs [Counts.Clamp].
-func (s Stream) AsCorrection() Stream {
-	if s.Kind != Canceled && s.Kind != Retracted {
-		return s
-	}
-	corrected := Stream{Key{Attempt, s.Color, s.Name}, make([]Interval, len(s.Intervals))}
-	for i, in := range s.Intervals {
-		_, in.Counts = s.asCorrection(in.Counts)
-		corrected.Intervals[i] = in
-	}
-	return corrected
-}
-
-func (k Key) asCorrection(c Counts) (Key, Counts) {
-	switch k.Kind {
-	case Canceled:
-		return Key{Attempt, k.Color, k.Name}, Counts{Failed: c.Failed}
-	case Retracted:
-		return Key{Attempt, k.Color, k.Name}, Counts{Failed: -c.Failed}
-	}
-	return k, c
-}
-
-// Clamp keeps the failures between 0 and all requests. An attempt and its correction may count in successive slots.
-func (c *Counts) Clamp() { c.Failed = min(max(c.Failed, 0), c.Ended) }

@@ -40,9 +40,9 @@ var kindNames = map[outcome.Kind]string{
 
 func prefixOf(k outcome.Kind) string {
 	switch {
-	case k.IsOuter():
+	case k != k.Base() && k == k.Base().Outer():
 		return "outer "
-	case k.IsMidway():
+	case !outcome.WithDelivery.Has(k):
 		return "midway "
 	case k.IsCut():
 		return "cut "

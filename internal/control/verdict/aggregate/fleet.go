@@ -32,7 +32,7 @@ type Fleet struct {
 
 	byName       map[string]*Service
 	calls        counts.Calls // to the services of the channel
-	streams      map[Key][]hostStream
+	streams      map[counts.Key][]hostStream
 	openingSlots sdk.PerColor[outcome.Slot] // see [outcome.History.ReopenedSlot]
 	isIdle       []bool                     // by the index of the report: the process has counted nothing since
 	periodBuffer []Period                   // for SumByPeriod
@@ -74,7 +74,7 @@ func ReadIntervals(ch *sdk.Channel, newCode sdk.Color, table counts.Table, now t
 	rows := table.Processes
 	f := &Fleet{
 		Channel: ch, New: newCode, Reports: table.Reports, Now: now, ReportedUntil: now, FirstIncompleteSlot: math.MaxInt64,
-		byName: map[string]*Service{}, calls: counts.Calls{}, streams: map[Key][]hostStream{}, isIdle: make([]bool, len(rows)),
+		byName: map[string]*Service{}, calls: counts.Calls{}, streams: map[counts.Key][]hostStream{}, isIdle: make([]bool, len(rows)),
 	}
 	f.addServices(rows)
 	var opened [3][]outcome.Slot
@@ -108,10 +108,10 @@ func ReadIntervals(ch *sdk.Channel, newCode sdk.Color, table counts.Table, now t
 			f.openingSlots = f.openingSlots.With(color, slots[(len(slots)-1)/2])
 		}
 	}
-	for _, k := range slices.SortedFunc(maps.Keys(f.streams), Key.compare) {
+	for _, k := range slices.SortedFunc(maps.Keys(f.streams), counts.Key.Compare) {
 		s := f.byName[k.Service]
-		if k.Kind == outcome.Left || k.Kind == outcome.Canceled {
-			s.Leaving = append(s.Leaving, k)
+		if k.Kind.IsEvent() {
+			s.Events = append(s.Events, k)
 		} else {
 			s.Keys = append(s.Keys, k)
 		}
@@ -132,7 +132,7 @@ func (f *Fleet) addServices(rows []counts.Process) {
 func (f *Fleet) addService(name string) *Service {
 	if f.byName[name] == nil {
 		isOnBoth := f.Channel.HasOn(name, sdk.Blue) && f.Channel.HasOn(name, sdk.Green)
-		f.byName[name] = &Service{Name: name, IsInChannel: f.Channel.Has(name), IsOnBothColors: isOnBoth, Totals: newTotals()}
+		f.byName[name] = &Service{Name: name, IsInChannel: f.Channel.Has(name), IsOnBothColors: isOnBoth, Totals: newTotals(), scope: outcome.FullScope}
 	}
 	return f.byName[name]
 }
@@ -149,33 +149,35 @@ func (f *Fleet) addProcess(r *sdk.Report, h *outcome.History, hasCounts bool) {
 	}
 	s.Processes = s.Processes.With(color, s.Processes.Of(color)+1)
 	s.lacksCounts = s.lacksCounts || !hasCounts
-	s.lacksMidway = s.lacksMidway || hasCounts && !h.CountsMidway
+	if hasCounts {
+		s.scope = min(s.scope, h.Scope())
+	}
 	if !h.IsBrief {
 		s.witnesses = s.witnesses.With(color, s.witnesses.Of(color)+1)
 	}
 }
 
 func (f *Fleet) addStreams(id *sdk.Identity, streams []outcome.Stream) {
-	service := f.byName[id.Service]
-	for i, s := range streams {
-		kind, isComparable := service.comparableKind(s.Kind)
-		if !isComparable {
+	scope := f.byName[id.Service].scope
+	for i := range streams {
+		s := &streams[i]
+		if !scope.Has(s.Kind) {
 			continue
 		}
-		stream := &streams[i]
-		if kind == outcome.Retracted { // cancelled attempts have a series of their own, so they hide no errors
-			kind, stream = outcome.Attempt, new(s.AsCorrection())
-		}
-		key := Key{id.Service, kind, s.Name}
-		if kind.Among() == outcome.Attempt {
-			if !f.Channel.Has(s.Name) {
+		key := counts.KeyOf(id.Service, s.Key)
+		if key.Kind == outcome.Attempt {
+			if !f.Channel.Has(key.Service) {
 				continue
 			}
-			key = Key{s.Name, kind, ""}
-			f.calls.Add(id.Service, s.Name)
+			f.calls.Add(id.Service, key.Service)
+		}
+		if s.Kind.IsEvent() {
+			key.Kind = s.Kind
+		} else if !s.Kind.HasRequests() {
+			s = &outcome.Stream{Key: s.Key, Intervals: s.Effect()}
 		}
 		if sdk.Color(s.Color) != sdk.Neutral && len(s.Intervals) > 0 {
-			f.streams[key] = append(f.streams[key], hostStream{id, stream})
+			f.streams[key] = append(f.streams[key], hostStream{id, s})
 		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"sort"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/control/fleet/counts"
 	"github.com/bluegreen-go/bluegreen/internal/report/outcome"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -23,7 +24,7 @@ type Interval struct {
 }
 
 // IntervalsOf returns the intervals of a subject in all processes.
-func (f *Fleet) IntervalsOf(k Key) iter.Seq[Interval] {
+func (f *Fleet) IntervalsOf(k counts.Key) iter.Seq[Interval] {
 	return func(yield func(Interval) bool) {
 		for _, s := range f.streams[k] {
 			for i := range s.Intervals {
@@ -43,7 +44,7 @@ type Period struct {
 
 // SumByPeriod adds up the intervals of the subjects. Where processes have intervals of different lengths,
 // the longest applies. It leaves out what the colour of the new code counted before it was opened.
-func (f *Fleet) SumByPeriod(subjects ...Key) []Period {
+func (f *Fleet) SumByPeriod(subjects ...counts.Key) []Period {
 	// The sums are sorted, with a long period before those in it. Processes mostly have the same intervals, so
 	// the next interval usually belongs to the next sum.
 	sums, at, opened := f.periodBuffer[:0], 0, f.openingSlots.Of(f.New)
@@ -87,7 +88,7 @@ func (p *Period) hasSlotsOf(in *outcome.Interval) bool { return p.From == in.Fro
 
 // SumEvents returns the periods of events, such as logged errors or clients that have left, with the requests
 // in those periods. A period with more events than requests counts as if each request had one.
-func (f *Fleet) SumEvents(eventKeys, eventAndWorkKeys []Key) []Period {
+func (f *Fleet) SumEvents(eventKeys, eventAndWorkKeys []counts.Key) []Period {
 	events, all := f.SumByPeriod(eventKeys...), f.SumByPeriod(eventAndWorkKeys...)
 	for i, p := range all {
 		var is, was int64

@@ -22,27 +22,27 @@ type Totals struct {
 	Users        map[outcome.UserCount]int64 // of the new code; the keys have no count
 	New, Old     Code
 	// Tests has the operations that testers have tried on the new code, and whether one of their requests has succeeded.
-	Tests map[Key]bool
+	Tests map[counts.Key]bool
 
-	byKey map[Key]*Operation
+	byKey map[counts.Key]*Operation
 }
 
 func newTotals() Totals {
-	return Totals{AllCalls: &Operation{IsSum: true}, Users: map[outcome.UserCount]int64{}, Tests: map[Key]bool{}, byKey: map[Key]*Operation{}}
+	return Totals{AllCalls: &Operation{IsSum: true}, Users: map[outcome.UserCount]int64{}, Tests: map[counts.Key]bool{}, byKey: map[counts.Key]*Operation{}}
 }
 
 // Code describes the processes of one service and colour that report totals.
 type Code struct {
 	Processes        int
 	Heap, Goroutines []outcome.Gauge
-	Work             map[Key]bool        // its consumer groups and jobs
+	Work             map[counts.Key]bool // its consumer groups and jobs
 	Methods          map[string][]string // by the interfaces that it provides; HTTP routes are unknown
 	hasInventory     bool
 }
 
 // Operation contains one operation on both colours, or the sum of all calls of a service.
 type Operation struct {
-	Key
+	counts.Key
 	IsSum      bool
 	HasEntries bool // callers without the SDK reach it
 	New, Old   outcome.Operation
@@ -80,10 +80,12 @@ func (o *Operation) Failures() (is, was stats.Counts) {
 }
 
 // UnnamedCalls returns the calls without a method or a route, or nil.
-func (s *Service) UnnamedCalls() *Operation { return s.byKey[Key{s.Name, outcome.Call, ""}] }
+func (s *Service) UnnamedCalls() *Operation {
+	return s.byKey[counts.Key{Service: s.Name, Kind: outcome.Call}]
+}
 
 // Lacks reports whether an operation belongs to a consumer group or a job that the code does not have.
-func (c *Code) Lacks(k Key) bool {
+func (c *Code) Lacks(k counts.Key) bool {
 	if !c.hasInventory {
 		return false
 	}
@@ -91,7 +93,7 @@ func (c *Code) Lacks(k Key) bool {
 }
 
 // HasRemoved reports whether only the old code has the consumer group or the job of an operation.
-func (t *Totals) HasRemoved(k Key) bool { return t.New.Lacks(k) && t.Old.Work[k.WithoutTopic()] }
+func (t *Totals) HasRemoved(k counts.Key) bool { return t.New.Lacks(k) && t.Old.Work[k.WithoutTopic()] }
 
 func (f *Fleet) addTotals(p *counts.Process, isIdle bool) {
 	s, color := f.byName[p.Identity.Service], p.Identity.Color
@@ -115,7 +117,7 @@ func (f *Fleet) addTotals(p *counts.Process, isIdle bool) {
 	case color == f.New:
 		s.New.addProcess(p.Report, t)
 		for _, test := range t.Tests {
-			key := Key{s.Name, test.Kind, test.Name}
+			key := counts.Key{Service: s.Name, Kind: test.Kind, Operation: test.Name}
 			s.Tests[key] = s.Tests[key] || test.HasSucceeded
 		}
 	default:
@@ -154,12 +156,11 @@ func (s *Service) addOperations(host string, t *outcome.Totals, newCode sdk.Colo
 	}
 	for i := range t.Operations {
 		o := &t.Operations[i]
-		kind, isComparable := s.comparableKind(o.Kind)
-		if !isComparable {
+		if !s.scope.Has(o.Kind) {
 			continue
 		}
-		key := Key{s.Name, kind, o.Name}
-		isEntry := s.IsInChannel && kind == outcome.Entry
+		key := counts.KeyOf(s.Name, o.Key)
+		isEntry := s.IsInChannel && key.Kind == outcome.Entry
 		if isEntry {
 			key.Kind = outcome.Call
 		}
@@ -191,7 +192,7 @@ func (c *Code) addProcess(r *sdk.Report, t *outcome.Totals) {
 	parts, err := sdk.ReadSections[inventory.Inventory](r, inventory.Section)
 	c.hasInventory = c.hasInventory || err == nil
 	if c.Work == nil {
-		c.Work, c.Methods = map[Key]bool{}, map[string][]string{}
+		c.Work, c.Methods = map[counts.Key]bool{}, map[string][]string{}
 	}
 	for _, in := range parts {
 		for name, methods := range in.Interfaces {
@@ -200,19 +201,19 @@ func (c *Code) addProcess(r *sdk.Report, t *outcome.Totals) {
 			}
 		}
 		for group := range in.Groups {
-			c.Work[Key{r.Identity.Service, outcome.Message, group}] = true
+			c.Work[counts.Key{Service: r.Identity.Service, Kind: outcome.Message, Operation: group}] = true
 		}
 		for job := range in.Jobs {
-			c.Work[Key{r.Identity.Service, outcome.Job, job}] = true
+			c.Work[counts.Key{Service: r.Identity.Service, Kind: outcome.Job, Operation: job}] = true
 		}
 	}
 }
 
 // sumTotals sorts the operations and adds up the calls.
 func (s *Service) sumTotals() {
-	s.Operations = slices.SortedFunc(maps.Values(s.byKey), func(a, b *Operation) int { return a.compare(b.Key) })
+	s.Operations = slices.SortedFunc(maps.Values(s.byKey), func(a, b *Operation) int { return a.Compare(b.Key) })
 	sum, calls := s.AllCalls, 0
-	sum.Key = Key{s.Name, outcome.Call, ""}
+	sum.Key = counts.Key{Service: s.Name, Kind: outcome.Call}
 	for _, o := range s.Operations {
 		if o.Kind != outcome.Call {
 			continue

@@ -166,7 +166,7 @@ func TestOnlySlotsWithEnoughRequestsEndAHarm(t *testing.T) {
 		"good slots before it":   {[][2]int64{{0, 15}, {0, 15}, {0, 15}, {4, 8}}, Harm{Bad: 4, All: 8}},
 		"a burst in a lean time": {[][2]int64{{0, 8}, {8, 8}, {8, 8}, {0, 8}}, Harm{Bad: 16, All: 24}},
 	} {
-		bySlot := map[outcome.Slot]outcome.Counts{}
+		bySlot := slotCounts{}
 		for i, s := range c.slots {
 			bySlot[outcome.Slot(i)] = outcome.Counts{Failed: s[0], Ended: s[1]}
 		}

@@ -1,7 +1,6 @@
 package baseline
 
 import (
-	"cmp"
 	"math"
 	"time"
 
@@ -55,8 +54,8 @@ func (c Counts) Contrast(color sdk.Color, after, publishedAt time.Time, subjects
 
 // countSharedSlots counts the bad requests of both colours, in the slots in which both have had requests.
 func (s *series) countSharedSlots(color sdk.Color, first outcome.Slot, limit time.Duration) (ownSum, otherSum stats.Counts) {
-	others := s.bySlot(color.Other(), fullCounting)
-	for slot, counts := range s.bySlot(color, fullCounting) {
+	others := s.bySlot(color.Other(), sampleScope)
+	for slot, counts := range s.bySlot(color, sampleScope) {
 		own := countBad(counts, limit)
 		other := countBad(others[slot], limit)
 		if slot >= first && min(own.Total, other.Total) > 0 {
@@ -71,11 +70,11 @@ func (s *series) countSharedSlots(color sdk.Color, first outcome.Slot, limit tim
 // done. The colour [sdk.Neutral] stands for both.
 func (c Counts) Served(usual Level, after time.Time, settings *plan.Health, color sdk.Color) finding.Finding {
 	var sum stats.Counts
-	for own, bySlot := range cmp.Or(c.series[usual.Subject], &series{}).all {
+	for _, own := range sdk.Colors {
 		if color != own && color != sdk.Neutral {
 			continue
 		}
-		for slot, counts := range bySlot {
+		for slot, counts := range c.series[usual.Subject].bySlot(own, answerScope) {
 			if slot >= outcome.SlotOf(after) {
 				sum = sum.Plus(countUnserved(counts, limitsOf(usual, settings)))
 			}

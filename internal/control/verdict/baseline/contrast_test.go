@@ -20,13 +20,13 @@ type slotOfBoth struct {
 
 func contrastOfBlue(slots ...slotOfBoth) finding.Finding {
 	publishedAt := time.Unix(1_800_000_002, 0)
-	all := slotCounts{}
+	all := newSeries()
 	for _, s := range slots {
 		from := outcome.SlotOf(publishedAt) + s.slot
-		all.add(sdk.Blue, &outcome.Interval{From: from, Counts: outcome.Counts{Failed: s.blueFailed, Ended: s.blueAll}})
-		all.add(sdk.Green, &outcome.Interval{From: from, Counts: outcome.Counts{Failed: s.greenFailed, Ended: s.greenAll}})
+		all.add(outcome.Entry, sdk.Blue, &outcome.Interval{From: from, Counts: outcome.Counts{Failed: s.blueFailed, Ended: s.blueAll}})
+		all.add(outcome.Entry, sdk.Green, &outcome.Interval{From: from, Counts: outcome.Counts{Failed: s.greenFailed, Ended: s.greenAll}})
 	}
-	c := Counts{series: map[Subject]*series{wholeRequests: {all: all}}}
+	c := Counts{series: map[Subject]*series{wholeRequests: all}}
 	return c.Contrast(sdk.Blue, publishedAt.Add(-time.Minute), publishedAt, Sample{{Subject: wholeRequests}}, nil)
 }
 

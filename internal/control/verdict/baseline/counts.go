@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/control/fleet/counts"
-	"github.com/bluegreen-go/bluegreen/internal/control/verdict/stats"
 	"github.com/bluegreen-go/bluegreen/internal/report/outcome"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -29,6 +28,9 @@ const (
 	messages = "messages"
 )
 
+// nameByWork has the work that has a baseline. Jobs are too rare for rates.
+var nameByWork = map[outcome.Kind]string{outcome.Call: requests, outcome.Entry: requests, outcome.Attempt: attempts, outcome.Message: messages}
+
 // wholeRequests counts each request once, where it enters. It includes requests that never reach the channel.
 var wholeRequests = Subject{Of: requests}
 
@@ -36,7 +38,7 @@ func (s Subject) compare(o Subject) int {
 	return cmp.Or(cmp.Compare(s.Service, o.Service), cmp.Compare(o.Of, s.Of))
 }
 
-// Counts contains the newest requests of a channel. The zero Counts has none.
+// Counts contains the newest requests of a channel. The zero Counts has none. It is not safe for concurrent use.
 type Counts struct {
 	series map[Subject]*series
 	calls  counts.Calls
@@ -53,89 +55,6 @@ type Counts struct {
 	reporting map[string]bool // the services that have a report
 	silence   Silence
 	jobs      map[string][]jobProcess // by service
-}
-
-type series struct {
-	all          slotCounts
-	withoutOuter slotCounts // for a stored level without [Level.HasOuter]
-	// These have no requests, and only change the failures above: by cut answers and retracted cancellations, and
-	// by the cancellations that count against the service.
-	corrections, canceled slotCounts
-	excuses               slotCounts // cancelled calls that may explain the failures, see [Counts.ExcuseCancellations]
-	left                  slotCounts // of whole requests
-	rate                  float64    // requests a second on both colours
-
-	byOperation sdk.PerColor[map[string]timing]
-	queues      queues // of messages
-}
-
-// slotCounts has the requests of each colour by their slot.
-type slotCounts map[sdk.Color]map[outcome.Slot]outcome.Counts
-
-func (s slotCounts) add(color sdk.Color, in *outcome.Interval) {
-	if s[color] == nil {
-		s[color] = map[outcome.Slot]outcome.Counts{}
-	}
-	sum := s[color][in.From]
-	sum.Add(in.Counts)
-	s[color][in.From] = sum
-}
-
-// counting says which results a comparison includes. Both of its sides must have counted them.
-type counting struct {
-	hasOuter, hasDelivery bool
-	excusesCanceled       bool // the plan intends cancelled calls
-}
-
-// fullCounting has the results that all supported versions count.
-var fullCounting = counting{hasOuter: true, hasDelivery: true}
-
-// bySlot returns the requests of a colour. The caller must not change them.
-func (s *series) bySlot(color sdk.Color, c counting) map[outcome.Slot]outcome.Counts {
-	all := s.withoutOuter[color]
-	if c.hasOuter {
-		all = s.all[color]
-	}
-	if !c.hasDelivery || len(s.corrections[color])+len(s.canceled[color])+len(s.excuses[color]) == 0 {
-		return all
-	}
-	corrected := make(map[outcome.Slot]outcome.Counts, len(all))
-	for slot, counts := range all {
-		counts.Failed += s.corrections[color][slot].Failed
-		if stats.AccountsFor(s.excuses[color][slot].Failed, counts.Failed) {
-			counts.Failed = 0
-		}
-		if !c.excusesCanceled {
-			counts.Failed += s.canceled[color][slot].Failed
-		}
-		counts.Clamp()
-		corrected[slot] = counts
-	}
-	return corrected
-}
-
-// add adds an interval of a stream. For a correction, k is the kind from before [outcome.Stream.AsCorrection].
-func (s *series) add(k outcome.Kind, color sdk.Color, in outcome.Interval) {
-	switch {
-	case k == outcome.Left:
-		s.left.add(color, &in)
-		return
-	case k == outcome.Canceled:
-		s.canceled.add(color, &in)
-		return
-	case k == outcome.Retracted:
-		s.corrections.add(color, &in)
-		return
-	case k.IsMidway(): // the baseline may come from an SDK that takes these requests for successes
-		in.Failed = 0
-	case k.IsCut():
-		s.corrections.add(color, &outcome.Interval{From: in.From, Counts: outcome.Counts{Failed: in.Failed}})
-		in.Failed = 0
-	}
-	s.all.add(color, &in)
-	if !k.IsOuter() {
-		s.withoutOuter.add(color, &in)
-	}
 }
 
 // windowSlots is the number of slots that count as the present. Intervals of this age are one slot long.
@@ -164,9 +83,10 @@ func Sum(ch *sdk.Channel, table counts.Table, now time.Time) Counts {
 			if len(s.Intervals) > 0 {
 				c.firstSlot = min(c.firstSlot, s.Intervals[0].From)
 			}
-			if s.Kind.Base() == outcome.Entry {
-				c.entries = append(c.entries, s.Intervals...)
-			} else if s.Kind == outcome.Left {
+			if s.Kind.Among() == outcome.Entry {
+				c.entries = append(c.entries, s.Effect()...)
+			}
+			if s.Kind == outcome.Left {
 				c.left = append(c.left, s.Intervals...)
 			}
 		}
@@ -196,8 +116,7 @@ func (c *Counts) addProcess(ch *sdk.Channel, id *sdk.Identity, h *outcome.Histor
 	rateFrom := max(from, min(firstSlot+1, outcome.SlotOf(h.CompleteUntil)-1), firstSlot)
 	seconds := max(h.CompleteUntil.Sub(rateFrom.Time()), outcome.SlotLength).Seconds()
 	for _, stream := range h.Streams {
-		kind := stream.Kind
-		if stream = stream.AsCorrection(); stream.Kind.Base() == outcome.Attempt {
+		if stream.Kind.Among() == outcome.Attempt {
 			c.calls.Add(id.Service, stream.Name)
 		}
 		for _, subject := range subjectsOf(ch, id, stream.Key) {
@@ -206,13 +125,13 @@ func (c *Counts) addProcess(ch *sdk.Channel, id *sdk.Identity, h *outcome.Histor
 					continue
 				}
 				s := c.seriesOf(subject)
-				if in.From >= rateFrom && kind != outcome.Left {
+				if in.From >= rateFrom && stream.Kind.HasRequests() {
 					s.rate += float64(in.Ended) / seconds
 					if subject.Of == messages {
 						s.queues.addCalls(id.Color, outcome.InAnyGroup(stream.Name), float64(in.Ended)/seconds)
 					}
 				}
-				s.add(kind, sdk.Color(stream.Color), in)
+				s.add(stream.Kind, sdk.Color(stream.Color), &in)
 			}
 		}
 	}
@@ -220,34 +139,24 @@ func (c *Counts) addProcess(ch *sdk.Channel, id *sdk.Identity, h *outcome.Histor
 
 func (c *Counts) seriesOf(subject Subject) *series {
 	if c.series[subject] == nil {
-		s := &series{all: slotCounts{}, withoutOuter: slotCounts{}, corrections: slotCounts{}, canceled: slotCounts{}, left: slotCounts{}}
-		s.byOperation.Blue = map[string]timing{}
-		s.byOperation.Green = map[string]timing{}
-		s.queues = newQueues()
-		c.series[subject] = s
+		c.series[subject] = newSeries()
 	}
 	return c.series[subject]
 }
 
-// subjectsOf returns the subjects for which a stream of a process counts. Jobs are too rare for rates.
+// subjectsOf returns the subjects for which a stream of a process counts.
 func subjectsOf(ch *sdk.Channel, id *sdk.Identity, k outcome.Key) (all []Subject) {
 	if sdk.Color(k.Color) == sdk.Neutral {
 		return nil
 	}
-	var own Subject
-	switch k.Kind.Base() {
-	case outcome.Entry:
-		own, all = Subject{id.Service, requests}, []Subject{wholeRequests}
-	case outcome.Left:
-		return []Subject{wholeRequests}
-	case outcome.Call:
-		own = Subject{id.Service, requests}
-	case outcome.Message:
-		own = Subject{id.Service, messages}
-	case outcome.Attempt:
-		own = Subject{k.Name, attempts}
+	work := counts.KeyOf(id.Service, k)
+	own := Subject{work.Service, nameByWork[work.Kind]}
+	if work.Kind == outcome.Entry {
+		if all = []Subject{wholeRequests}; !k.Kind.HasEffect() { // such an event describes users, and no service
+			return all
+		}
 	}
-	if ch.Has(own.Service) {
+	if own.Of != "" && ch.Has(own.Service) {
 		all = append(all, own)
 	}
 	return all

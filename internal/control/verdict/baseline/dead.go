@@ -26,7 +26,7 @@ func (c Counts) findUnserved(color sdk.Color, with Sample, settings *plan.Health
 	if entries == nil || whole.Rate == 0 {
 		return nil
 	}
-	bySlot := entries.bySlot(color, whole.counting())
+	bySlot := entries.bySlot(color, whole.scope())
 	unserved := slices.DeleteFunc(slices.Clone(with), func(l Level) bool {
 		if l.Of == messages || !c.isExpected(l.Service, color) {
 			return true
@@ -57,14 +57,14 @@ func (c Counts) isExpected(service string, color sdk.Color) bool {
 func (c Counts) answersOf(service string, color sdk.Color) (most int64) {
 	for _, of := range []string{requests, attempts} {
 		if s := c.series[Subject{service, of}]; s != nil {
-			sum := sumOf(s.all[color])
+			sum := sumOf(s.bySlot(color, answerScope))
 			most = max(most, sum.Ended-sum.Failed)
 		}
 	}
 	return most
 }
 
-func sumOf(bySlot map[outcome.Slot]outcome.Counts) (sum outcome.Counts) {
+func sumOf(bySlot slotCounts) (sum outcome.Counts) {
 	for _, counts := range bySlot {
 		sum.Add(counts)
 	}

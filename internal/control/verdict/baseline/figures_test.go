@@ -35,8 +35,7 @@ func exactCounts(subject Subject, blue, green []work) Counts {
 	for color, slots := range map[sdk.Color][]work{sdk.Blue: blue, sdk.Green: green} {
 		for i, w := range slots {
 			in := &outcome.Interval{From: presentSlot - outcome.Slot(len(slots)-i), Counts: outcome.Counts{Failed: w[0], Ended: w[1]}}
-			s.all.add(color, in)
-			s.withoutOuter.add(color, in)
+			s.add(outcome.Call, color, in)
 		}
 	}
 	return c

@@ -70,8 +70,9 @@ func (c Counts) recentRate(s *series) float64 {
 // countBefore returns the requests of both colours in the growthSlots before a slot.
 func (s *series) countBefore(end outcome.Slot) (count float64) {
 	for _, color := range sdk.Colors {
+		bySlot := s.bySlot(color, answerScope)
 		for slot := end - growthSlots; slot < end; slot++ {
-			count += float64(s.all[color][slot].Ended)
+			count += float64(bySlot[slot].Ended)
 		}
 	}
 	return count

@@ -64,9 +64,10 @@ func (c Counts) Compare(color sdk.Color, with Sample, settings *plan.Health) *Ha
 			continue
 		}
 		t, h := Loosen(settings.ToleranceOf(usual.Service)), Harm{Usual: usual, Color: color, Rate: s.rate}
-		counted := usual.counting()
-		counted.excusesCanceled = settings.ExpectsLeaving(usual.Service, c.calls.Callees(usual.Service))
-		bySlot := s.bySlot(color, counted)
+		if s.has(outcome.Canceled) && settings.ExpectsLeaving(usual.Service, c.calls.Callees(usual.Service)) {
+			s = s.without(outcome.Canceled)
+		}
+		bySlot := s.bySlot(color, usual.scope())
 		found = append(found, h.find(bySlot, toleratedFailures(usual, t)))
 		found = append(found, s.queues.findDelays(h, c.now)...)
 		if usual.P90 > 0 && !s.isExplainedByMix(color, usual, t) {
@@ -109,7 +110,7 @@ func multiplyOdds(rate, factor float64) float64 { return factor * rate / (1 - ra
 
 // find returns the harm with the figures of the newest bad slots, or nil. The very newest slot may have only
 // begun, so it need not be bad. Nor need a slot with too few requests to show that the harm has ended.
-func (h Harm) find(bySlot map[outcome.Slot]outcome.Counts, tolerated float64) *Harm {
+func (h Harm) find(bySlot slotCounts, tolerated float64) *Harm {
 	slots := slices.Sorted(maps.Keys(bySlot))
 	badSlots := 0
 	var sum, found stats.Counts // found ends with the oldest bad slot

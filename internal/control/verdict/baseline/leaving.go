@@ -6,6 +6,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/internal/control/plan"
 	"github.com/bluegreen-go/bluegreen/internal/message"
+	"github.com/bluegreen-go/bluegreen/internal/report/outcome"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -46,14 +47,12 @@ func (c Counts) ExcuseCancellations(unchanged []string, usual Sample, settings *
 	for _, service := range unchanged {
 		calls, own := Subject{service, attempts}, Subject{service, requests}
 		s := c.series[calls]
-		if s == nil || len(s.canceled) == 0 || !c.calls.StaysWithin(service, unchanged) {
+		if !s.has(outcome.Canceled) || !c.calls.StaysWithin(service, unchanged) {
 			continue
 		}
-		all[calls] = new(*s)
-		all[calls].canceled = nil
+		all[calls] = s.without(outcome.Canceled)
 		if served := c.series[own]; served != nil {
-			all[own] = new(*served)
-			all[own].excuses = s.canceled
+			all[own] = served.excusedBy(s)
 		}
 	}
 	c.series = all
@@ -64,6 +63,6 @@ func (c Counts) ExcuseCancellations(unchanged []string, usual Sample, settings *
 func (c Counts) losesClients(usual Level, settings *plan.Health) bool {
 	s, usualLeft := c.series[wholeRequests], Level{Ended: usual.Ended, Failed: usual.Left}
 	return s != nil && slices.ContainsFunc(sdk.Colors[:], func(color sdk.Color) bool {
-		return evidenceOfExcess(sumOf(s.left[color]).Ended, sumOf(s.all[color]).Ended, usualLeft, settings) > 0
+		return evidenceOfExcess(sumOf(s.of(outcome.Left, color)).Ended, sumOf(s.bySlot(color, answerScope)).Ended, usualLeft, settings) > 0
 	})
 }

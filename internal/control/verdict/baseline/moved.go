@@ -26,7 +26,7 @@ func (c Counts) CarriedPart(color sdk.Color, part float64, since time.Time) floa
 }
 
 func (s *series) countSince(color sdk.Color, since time.Time) (ended int64) {
-	for slot, counts := range s.all[color] {
+	for slot, counts := range s.bySlot(color, answerScope) {
 		if slot.Time().After(since) {
 			ended += counts.Ended
 		}

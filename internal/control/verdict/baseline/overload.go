@@ -26,18 +26,18 @@ func (s Sample) Recount(c Counts, after, until time.Time) Sample {
 		if series == nil {
 			continue
 		}
-		blue := countFailures(series.bySlot(sdk.Blue, l.counting()), after, until)
-		green := countFailures(series.bySlot(sdk.Green, l.counting()), after, until)
+		blue := countFailures(series.bySlot(sdk.Blue, l.scope()), after, until)
+		green := countFailures(series.bySlot(sdk.Green, l.scope()), after, until)
 		if both := blue.Plus(green); both.Total >= l.Ended {
 			l.Ended, l.Failed = both.Total, both.Bad
-			l.Left = countFailures(series.left[sdk.Blue], after, until).Plus(countFailures(series.left[sdk.Green], after, until)).Total
+			l.Left = countFailures(series.of(outcome.Left, sdk.Blue), after, until).Plus(countFailures(series.of(outcome.Left, sdk.Green), after, until)).Total
 			l.WorseHalf = math.Round(100*worseRate(blue, green)) / 100
 		}
 	}
 	return s
 }
 
-func countFailures(bySlot map[outcome.Slot]outcome.Counts, after, until time.Time) (sum stats.Counts) {
+func countFailures(bySlot slotCounts, after, until time.Time) (sum stats.Counts) {
 	for slot, counts := range bySlot {
 		if slot.Time().After(after) && slot < outcome.SlotOf(until) {
 			sum = sum.Plus(countBad(counts, 0))

@@ -73,7 +73,7 @@ func (r Recovery) Add(c Counts, color sdk.Color) Recovery {
 	for r.Until = max(r.Until, c.completeUntil-windowSlots); r.Until < c.completeUntil; r.Until++ {
 		var work stats.Counts
 		for _, color := range colors {
-			work = work.Plus(countBad(s.bySlot(color, counting{hasOuter: r.HasOuter, hasDelivery: r.HasDelivery})[r.Until], r.Limit))
+			work = work.Plus(countBad(s.bySlot(color, storedScope(r.HasOuter, r.HasDelivery))[r.Until], r.Limit))
 		}
 		r.Evidence = max(0, min(r.Evidence, recoveryEvidence)+float64(work.Bad)*perBad+float64(work.Total-work.Bad)*perGood)
 	}

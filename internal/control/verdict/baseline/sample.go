@@ -43,7 +43,7 @@ type Level struct {
 	Jobs Jobs `yaml:"jobs,omitempty"`
 }
 
-func (l Level) counting() counting { return counting{hasOuter: l.HasOuter, hasDelivery: l.HasDelivery} }
+func (l Level) scope() outcome.Scope { return storedScope(l.HasOuter, l.HasDelivery) }
 
 const (
 	// maxLevels limits the size of the stored release. The busiest subjects stay.
@@ -60,10 +60,10 @@ func (c Counts) Sample(after time.Time, colors ...sdk.Color) (all Sample) {
 		var sum outcome.Counts
 		var left int64
 		for _, color := range colors {
-			for slot, counts := range s.bySlot(color, fullCounting) {
+			for slot, counts := range s.bySlot(color, sampleScope) {
 				if slot.Time().After(after) {
 					sum.Add(counts)
-					left += s.left[color][slot].Ended
+					left += s.of(outcome.Left, color)[slot].Ended
 				}
 			}
 		}

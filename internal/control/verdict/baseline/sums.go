@@ -30,11 +30,12 @@ func (s Sums) Add(c Counts, baseline Sample, colors ...sdk.Color) Sums {
 	next := Sums{Until: c.completeUntil}
 	for _, usual := range baseline {
 		sum, series := s.Levels.Of(usual.Subject), c.series[usual.Subject]
-		for slot := max(s.Until, next.Until-windowSlots); series != nil && slot < next.Until; slot++ {
-			for _, color := range colors {
-				counts := series.bySlot(color, usual.counting())[slot]
-				sum.Ended += counts.Ended
-				sum.Failed += counts.Failed
+		for _, color := range colors {
+			for slot, counts := range series.bySlot(color, usual.scope()) {
+				if max(s.Until, next.Until-windowSlots) <= slot && slot < next.Until {
+					sum.Ended += counts.Ended
+					sum.Failed += counts.Failed
+				}
 			}
 		}
 		if sum.Subject = usual.Subject; sum.Ended > 0 && sum.Subject != wholeRequests {

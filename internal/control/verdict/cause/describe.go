@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/bluegreen-go/bluegreen/internal/control/fleet/counts"
 	"github.com/bluegreen-go/bluegreen/internal/report/outcome"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -12,20 +13,20 @@ import (
 // describe returns the cause for the selected candidate.
 func (c *sums) describe(k candidate, all []candidate) *Cause {
 	sets := slices.DeleteFunc(slices.Clone(c.examples), func(s reportedSet) bool {
-		isOperation := s.place.service == k.service && s.place.kind == k.kind && (k.name == "" || s.place.name == k.name)
+		isOperation := s.place.Service == k.Service && s.place.Kind == k.Kind && (k.Operation == "" || s.place.Operation == k.Operation)
 		isResult := s.Result == k.result || s.Result.IsFailure() && k.result.IsFailure()
 		return !isOperation || !isResult || sdk.Color(s.Color) != k.color
 	})
 	var found *Cause
 	switch {
 	case k.result.Kind == outcome.Rejected:
-		found = c.newCause(k.place, k.color, k.result, Rejected, k.result.Name)
+		found = c.newCause(k.Key, k.color, k.result, Rejected, k.result.Name)
 	case k.result.Kind == outcome.Missed:
-		found = c.newCause(k.place, k.color, k.result, Missed, k.result.Name)
-	case k.kind == outcome.Attempt:
-		found = c.newCause(k.place, k.color, failed, FailedForCallers, commonestResult(sets))
+		found = c.newCause(k.Key, k.color, k.result, Missed, k.result.Name)
+	case k.Kind == outcome.Attempt:
+		found = c.newCause(k.Key, k.color, failed, FailedForCallers, commonestResult(sets))
 	default:
-		found = c.newCause(k.place, k.color, failed, Failed, commonestFailure(k, all))
+		found = c.newCause(k.Key, k.color, failed, Failed, commonestFailure(k, all))
 	}
 	hasOtherStatus := func(s reportedSet) bool { return s.Result.Name != found.Status }
 	if matching := slices.DeleteFunc(slices.Clone(sets), hasOtherStatus); len(matching) > 0 {
@@ -35,11 +36,11 @@ func (c *sums) describe(k candidate, all []candidate) *Cause {
 	return found
 }
 
-func (c *sums) newCause(at place, color sdk.Color, bad outcome.Mark, symptom Symptom, status string) *Cause {
+func (c *sums) newCause(at counts.Key, color sdk.Color, bad outcome.Mark, symptom Symptom, status string) *Cause {
 	count := func(m outcome.Mark) sdk.PerColor[int64] {
 		return sdk.PerColor[int64]{Blue: c.places[at][sdk.Blue].Of(m).All(), Green: c.places[at][sdk.Green].Of(m).All()}
 	}
-	return &Cause{Service: at.service, Operation: at.name, Symptom: symptom, Color: color, Bad: count(bad), All: count(outcome.Mark{Kind: outcome.Ended}), Status: status}
+	return &Cause{Service: at.Service, Operation: at.Operation, Symptom: symptom, Color: color, Bad: count(bad), All: count(outcome.Mark{Kind: outcome.Ended}), Status: status}
 }
 
 // commonestFailure returns the status with the most unexpected failures. A failure may have both a code and a more
@@ -50,7 +51,7 @@ func commonestFailure(k candidate, all []candidate) (status string) {
 		if o.result.Kind == outcome.FailedAs {
 			o.excess *= 2
 		}
-		if o.place == k.place && o.color == k.color && o.result.IsFailure() && o.result != failed && o.excess > most {
+		if o.Key == k.Key && o.color == k.color && o.result.IsFailure() && o.result != failed && o.excess > most {
 			status, most = o.result.Name, o.excess
 		}
 	}
@@ -100,13 +101,13 @@ func (c *sums) describeSuspect(s Suspect, newCode sdk.Color) *Cause {
 	if s.HasBadResults || newCode == sdk.Neutral {
 		return nil
 	}
-	var worst place
+	var worst counts.Key
 	most := 0.0
 	for _, at := range c.sortedPlaces() {
-		if at.service != s.Service || at.name == "" {
+		if at.Service != s.Service || at.Operation == "" {
 			continue
 		}
-		if at.name == s.Operation {
+		if at.Operation == s.Operation {
 			worst = at
 			break
 		}
@@ -114,7 +115,7 @@ func (c *sums) describeSuspect(s Suspect, newCode sdk.Color) *Cause {
 			worst, most = at, slowdown
 		}
 	}
-	if worst.name == "" {
+	if worst.Operation == "" {
 		return nil
 	}
 	var commonest outcome.MarkTally

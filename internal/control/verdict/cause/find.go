@@ -28,17 +28,17 @@ func Find(table counts.Table, newCode sdk.Color, suspect Suspect) *Cause {
 	c := sum(table)
 	all := c.candidates(newCode)
 	eligible := filter(all, func(k candidate) bool {
-		isSuspect := k.service == suspect.Service
+		isSuspect := k.Service == suspect.Service
 		return isSuspect && suspect.HasBadResults || (isSuspect || suspect.Service == "") && k.evidence >= minEvidence
 	})
 	if len(eligible) == 0 {
 		return c.describeSuspect(suspect, newCode)
 	}
-	if inside := filter(eligible, func(k candidate) bool { return !c.isOutside[k.service] }); len(inside) > 0 {
+	if inside := filter(eligible, func(k candidate) bool { return !c.isOutside[k.Service] }); len(inside) > 0 {
 		eligible = inside
 	}
 	worst := worstOfService(all, eligible[0])
-	if named := filter(eligible, func(k candidate) bool { return k.name != "" && k.name == suspect.Operation }); len(named) > 0 {
+	if named := filter(eligible, func(k candidate) bool { return k.Operation != "" && k.Operation == suspect.Operation }); len(named) > 0 {
 		worst = named[0]
 	}
 	return c.describe(c.followCalls(all, worst), all)
@@ -46,7 +46,7 @@ func Find(table counts.Table, newCode sdk.Color, suspect Suspect) *Cause {
 
 // candidate is a bad result that an operation has more often than expected.
 type candidate struct {
-	place
+	counts.Key
 	color    sdk.Color
 	result   outcome.Mark
 	evidence float64
@@ -57,10 +57,8 @@ func filter(all []candidate, keeps func(candidate) bool) []candidate {
 	return slices.DeleteFunc(slices.Clone(all), func(k candidate) bool { return !keeps(k) })
 }
 
-func (c *sums) sortedPlaces() []place {
-	return slices.SortedFunc(maps.Keys(c.places), func(a, b place) int {
-		return cmp.Or(cmp.Compare(a.service, b.service), cmp.Compare(a.kind, b.kind), cmp.Compare(a.name, b.name))
-	})
+func (c *sums) sortedPlaces() []counts.Key {
+	return slices.SortedFunc(maps.Keys(c.places), counts.Key.Compare)
 }
 
 // candidates returns the one with the most evidence first.
@@ -126,7 +124,7 @@ func (r ratio) logLikelihood() float64 {
 func worstOfService(all []candidate, k candidate) candidate {
 	const reportedPart = 0.25 // the report of the service may be older than those of its callers
 	own := filter(all, func(o candidate) bool {
-		return o.service == k.service && o.color == k.color && o.kind != outcome.Attempt && o.result.IsFailure() == k.result.IsFailure()
+		return o.Service == k.Service && o.color == k.color && o.Kind != outcome.Attempt && o.result.IsFailure() == k.result.IsFailure()
 	})
 	excess := 0.0
 	for _, o := range own {
@@ -134,13 +132,13 @@ func worstOfService(all []candidate, k candidate) candidate {
 			excess += o.excess
 		}
 	}
-	if k.kind == outcome.Attempt {
+	if k.Kind == outcome.Attempt {
 		if excess < reportedPart*k.excess {
 			return k
 		}
 		k = own[0]
 	}
-	if named := filter(own, func(o candidate) bool { return o.name != "" && o.evidence >= minEvidence }); k.name == "" && len(named) > 0 {
+	if named := filter(own, func(o candidate) bool { return o.Operation != "" && o.evidence >= minEvidence }); k.Operation == "" && len(named) > 0 {
 		return named[0] // brief reports have only sums, and the witnesses have the names
 	}
 	return k
@@ -150,11 +148,11 @@ func worstOfService(all []candidate, k candidate) candidate {
 func (c *sums) followCalls(all []candidate, k candidate) candidate {
 	visited := map[string]bool{}
 	for k.result.IsFailure() {
-		visited[k.service] = true
+		visited[k.Service] = true
 		i := slices.IndexFunc(all, func(o candidate) bool {
-			explained := min(o.excess, float64(c.failedCalls[callEdge{k.service, o.service, k.color}]))
+			explained := min(o.excess, float64(c.failedCalls[callEdge{k.Service, o.Service, k.color}]))
 			isUnusual := o.evidence >= min(minEvidence, k.evidence/2)
-			return o.kind == outcome.Attempt && o.color == k.color && !visited[o.service] && isUnusual && 2*explained >= k.excess
+			return o.Kind == outcome.Attempt && o.color == k.color && !visited[o.Service] && isUnusual && 2*explained >= k.excess
 		})
 		if i < 0 {
 			break

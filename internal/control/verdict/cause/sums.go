@@ -6,19 +6,12 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// place is one operation of a service. The attempts on a service have the kind [outcome.Attempt] and no name.
-type place struct {
-	service string
-	kind    outcome.Kind
-	name    string
-}
-
 // byColor has the totals of a place, with a colour as the index.
 type byColor [len(sdk.Colors) + 1]outcome.Operation
 
 // sums has the counts of all processes.
 type sums struct {
-	places map[place]*byColor
+	places map[counts.Key]*byColor
 	// failedCalls counts the failed attempts that one service has made on another.
 	failedCalls map[callEdge]int64
 	examples    []reportedSet
@@ -32,12 +25,12 @@ type callEdge struct {
 
 type reportedSet struct {
 	outcome.ExampleSet
-	place   place
+	place   counts.Key
 	process *sdk.Identity
 }
 
 func sum(table counts.Table) *sums {
-	c := &sums{places: map[place]*byColor{}, failedCalls: map[callEdge]int64{}, isOutside: map[string]bool{}}
+	c := &sums{places: map[counts.Key]*byColor{}, failedCalls: map[callEdge]int64{}, isOutside: map[string]bool{}}
 	for i := range table.Processes {
 		p := &table.Processes[i]
 		id := &p.Identity
@@ -57,14 +50,13 @@ func sum(table counts.Table) *sums {
 	return c
 }
 
-func placeOf(reporter string, k outcome.Key) place {
-	switch k.Kind.Base() {
-	case outcome.Attempt:
-		return place{service: k.Name, kind: outcome.Attempt}
-	case outcome.Entry: // the same code serves callers with and without the SDK
-		return place{reporter, outcome.Call, k.Name}
+// placeOf is like [counts.KeyOf], but takes entries for calls: the same code serves callers with and without the SDK.
+func placeOf(reporter string, k outcome.Key) counts.Key {
+	at := counts.KeyOf(reporter, k)
+	if at.Kind == outcome.Entry {
+		at.Kind = outcome.Call
 	}
-	return place{reporter, k.Kind.Base(), k.Name}
+	return at
 }
 
 func (c *sums) add(reporter string, o *outcome.Operation) {
@@ -78,11 +70,11 @@ func (c *sums) add(reporter string, o *outcome.Operation) {
 // addAttempts gives the attempts of a history the form of totals. Those in its newest intervals are recent.
 func (c *sums) addAttempts(caller string, h *outcome.History) {
 	for _, s := range h.Streams {
-		if s = s.AsCorrection(); s.Kind.Base() != outcome.Attempt || s.Name == "" {
+		if s.Kind.Among() != outcome.Attempt || s.Name == "" {
 			continue
 		}
 		var all, bad outcome.Tally
-		for _, in := range s.Intervals {
+		for _, in := range s.Effect() {
 			if in.To > h.WindowStart() {
 				all.Recent, bad.Recent = all.Recent+in.Ended, bad.Recent+in.Failed
 			} else {

@@ -3,6 +3,7 @@ package compare
 import (
 	"slices"
 
+	"github.com/bluegreen-go/bluegreen/internal/control/fleet/counts"
 	"github.com/bluegreen-go/bluegreen/internal/control/response/ramp"
 	"github.com/bluegreen-go/bluegreen/internal/control/verdict/aggregate"
 	"github.com/bluegreen-go/bluegreen/internal/control/verdict/stats"
@@ -52,8 +53,10 @@ func (t *serviceTests) testQuietWork(others []Signal) (found []Signal, isAwaited
 		return nil, false
 	}
 	// A suspicion blocks the step too, and may still end in an abort.
+	blamed := t.BlamedEvents()
 	if slices.ContainsFunc(others, func(s Signal) bool {
-		return s.Level != Weak && (s.Subject() == subjectFailures || s.Measure == Canceled)
+		isBlamed := slices.ContainsFunc(blamed, func(k counts.Key) bool { return k.Kind.Measure() == s.Measure })
+		return s.Level != Weak && (s.Subject() == subjectFailures || isBlamed)
 	}) {
 		return nil, false
 	}
@@ -61,17 +64,19 @@ func (t *serviceTests) testQuietWork(others []Signal) (found []Signal, isAwaited
 		w := t.sumQuietWork(t.Fleet.SumByPeriod(t.KeysOf(kind)...))
 		waits, asks := w.judge(t.Pace.MayWait)
 		if asks {
-			f := figuresOf(aggregate.Key{Service: t.Name, Kind: kind}, w.is, w.was)
+			f := figuresOf(counts.Key{Service: t.Name, Kind: kind}, w.is, w.was)
 			return []Signal{newObservation(f, "", t.Name+" "+subjectFailures)}, false
 		}
 		isAwaited = isAwaited || waits
 	}
-	if k := (aggregate.Key{Service: t.Name, Kind: outcome.Canceled}); slices.Contains(t.Leaving, k) {
-		_, periods := t.sumLeaving(k)
+	for _, k := range blamed {
+		_, periods := t.sumEvents(k)
 		w := t.sumQuietWork(periods)
 		waits, asks := w.judge(t.Pace.MayWait)
 		if asks {
-			return []Signal{newObservation(figuresOf(k, w.is, w.was), Canceled, t.Name+" "+outcome.Cancellation)}, false
+			s := newObservation(figuresOf(k, w.is, w.was), k.Kind.Measure(), "")
+			s.Name = t.Name + " " + s.Subject()
+			return []Signal{s}, false
 		}
 		isAwaited = isAwaited || waits
 	}

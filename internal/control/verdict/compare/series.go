@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/control/fleet/counts"
 	"github.com/bluegreen-go/bluegreen/internal/control/verdict/aggregate"
 	"github.com/bluegreen-go/bluegreen/internal/control/verdict/reference"
 	"github.com/bluegreen-go/bluegreen/internal/control/verdict/stats"
@@ -13,9 +14,9 @@ import (
 
 // Series is the sequential test of one measure of one subject.
 type Series struct {
-	aggregate.Key
-	Parts   []aggregate.Key // what the periods add up
-	IsWhole bool            // it has all operations of its kind
+	counts.Key
+	Parts   []counts.Key // what the periods add up
+	IsWhole bool         // it has all operations of its kind
 	Harm    Harm
 
 	// A request is bad if it has failed. If limit is above 0, it is bad if it is slow instead: the new
@@ -42,13 +43,13 @@ type Series struct {
 // get the same mix of calls, so calls are compared as a whole and by method. Consumer groups and jobs move between the
 // colours one by one, so they are compared by name only.
 func (t *serviceTests) planSeries() (tests int) {
-	add := func(k aggregate.Key, isWhole bool, parts ...aggregate.Key) {
+	add := func(k counts.Key, isWhole bool, parts ...counts.Key) {
 		s := t.newSeries(k, parts, t.Fleet.SumByPeriod(parts...))
 		s.IsWhole = isWhole
 		t.series = append(append(t.series, s), t.latencySeries(*s)...)
 	}
 	for _, kind := range []outcome.Kind{outcome.Call, outcome.Entry, outcome.Attempt, outcome.Message, outcome.Job} {
-		whole, parts := aggregate.Key{Service: t.Name, Kind: kind}, t.KeysOf(kind)
+		whole, parts := counts.Key{Service: t.Name, Kind: kind}, t.KeysOf(kind)
 		hasSum := len(parts) > 1 && !whole.IsBackground()
 		if hasSum {
 			add(whole, true, parts...)
@@ -66,8 +67,8 @@ func (t *serviceTests) planSeries() (tests int) {
 		s.requireAllReports(t.Fleet)
 		t.series = append(t.series, s)
 	}
-	for _, k := range t.Leaving {
-		parts, periods := t.sumLeaving(k)
+	for _, k := range t.Events {
+		parts, periods := t.sumEvents(k)
 		s := t.newSeries(k, parts, periods)
 		s.IsWhole = true
 		t.series = append(t.series, s)
@@ -80,14 +81,14 @@ func (t *serviceTests) planSeries() (tests int) {
 	return tests
 }
 
-// sumLeaving returns the periods of a subject of [aggregate.Service.Leaving], and the subjects that they add up.
-func (t *serviceTests) sumLeaving(k aggregate.Key) ([]aggregate.Key, []aggregate.Period) {
+// sumEvents returns the periods of a subject of [aggregate.Service.Events], and the subjects that they add up.
+func (t *serviceTests) sumEvents(k counts.Key) ([]counts.Key, []aggregate.Period) {
 	parts := append(t.KeysOf(k.Kind.Among()), k)
-	return parts, t.Fleet.SumEvents([]aggregate.Key{k}, parts)
+	return parts, t.Fleet.SumEvents([]counts.Key{k}, parts)
 }
 
 // newSeries returns a series of failures.
-func (t *serviceTests) newSeries(k aggregate.Key, parts []aggregate.Key, periods []aggregate.Period) *Series {
+func (t *serviceTests) newSeries(k counts.Key, parts []counts.Key, periods []aggregate.Period) *Series {
 	return &Series{
 		Key: k, Parts: parts, Harm: Breakage, periods: periods, warmSlot: t.warmSlot, oldPerNewProcess: t.Fleet.OldPerNewProcess(k),
 		references: t.References.OfPeriods(k, periods), followsShare: t.References.FollowsShare(k),

@@ -25,7 +25,7 @@ func (t *serviceTests) testSeries(threshold float64) (found []Signal) {
 		if !s.evidence.IsWorse && s.evidence.PeakStrength < stats.Noticeable {
 			continue
 		}
-		signal := newSignal(t.mostSpecific(s).figures(), s.Harm, measureByKind[s.Kind], "")
+		signal := newSignal(t.mostSpecific(s).figures(), s.Harm, s.Kind.Measure(), "")
 		signal.Series, signal.Strength, signal.FollowsShare = s, s.evidence.PeakStrength, s.followsShare
 		signal.Level = s.level(outcome.SlotOf(t.Fleet.ReportedUntil))
 		hasConcurrentProof := signal.Level == Proven && s.followsShare
@@ -111,7 +111,7 @@ func stronger(best, next *Series) *Series {
 
 // countsAllFailures reports whether the series has the failures of all operations of its kind.
 func (s *Series) countsAllFailures() bool {
-	return s.IsWhole && !s.IsLatency() && measureByKind[s.Kind] == ""
+	return s.IsWhole && !s.IsLatency() && !s.Kind.IsEvent()
 }
 
 // FailsPlainly reports whether a tenth or more of a service's requests seem to fail, and a smaller share would help.

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/control/verdict/aggregate"
+	"github.com/bluegreen-go/bluegreen/internal/control/fleet/counts"
 	"github.com/bluegreen-go/bluegreen/internal/control/verdict/stats"
 	"github.com/bluegreen-go/bluegreen/internal/report/outcome"
 )
@@ -63,13 +63,10 @@ const (
 	Unattended = "unattended"
 	Referred   = "referred"
 	Left       = outcome.Leaving
-	Canceled   = "canceled"
+	Canceled   = outcome.CanceledMeasure
 	Heap       = "heap"
 	Goroutines = "goroutines"
 )
-
-// measureByKind has the measures of the series that count neither failures nor slow requests.
-var measureByKind = map[outcome.Kind]string{outcome.Left: Left, outcome.Canceled: Canceled}
 
 // IsLeaving reports whether a signal counts clients that have left, or callers that have cancelled.
 func (s *Signal) IsLeaving() bool { return s.Measure == Left || s.Measure == Canceled }
@@ -90,7 +87,7 @@ type Figures struct {
 	Limit                    time.Duration // above 0: a request is bad if it takes this long
 }
 
-func figuresOf(k aggregate.Key, is, was stats.Counts) Figures {
+func figuresOf(k counts.Key, is, was stats.Counts) Figures {
 	return Figures{Service: k.Service, Operation: k.Operation, Unit: UnitByKind[k.Kind.Among()], New: is, Old: was}
 }
 

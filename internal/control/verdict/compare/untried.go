@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/bluegreen-go/bluegreen/internal/control/verdict/aggregate"
+	"github.com/bluegreen-go/bluegreen/internal/control/fleet/counts"
 	"github.com/bluegreen-go/bluegreen/internal/control/verdict/stats"
 	"github.com/bluegreen-go/bluegreen/internal/report/outcome"
 )
@@ -20,7 +20,7 @@ const (
 	TestPassed            // at least one request
 )
 
-func untried(key aggregate.Key) Coverage {
+func untried(key counts.Key) Coverage {
 	return Coverage{Figures: figuresOf(key, stats.Counts{}, stats.Counts{}), IsUntried: true}
 }
 
@@ -64,7 +64,7 @@ func (t *serviceTests) addUncalled(all []Coverage) []Coverage {
 		for _, method := range t.New.Methods[name] {
 			if short := strings.ToLower(method); !isKnown[short] && !isKnown["/"+strings.ToLower(name)+"/"+short] {
 				isKnown[short] = true
-				all = append(all, untried(aggregate.Key{Service: t.Name, Kind: outcome.Call, Operation: method}))
+				all = append(all, untried(counts.Key{Service: t.Name, Kind: outcome.Call, Operation: method}))
 			}
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/control/fleet/counts"
 	"github.com/bluegreen-go/bluegreen/internal/control/verdict/aggregate"
 	"github.com/bluegreen-go/bluegreen/internal/control/verdict/stats"
 	"github.com/bluegreen-go/bluegreen/internal/report/outcome"
@@ -57,7 +58,7 @@ func (c Chooser) Without(from, until time.Time) Chooser {
 func (c Chooser) IsNewCodeAlone() bool { return c.fleet.Channel.Share.Of(c.fleet.New.Other()) == 0 }
 
 // FollowsShare reports whether a share gives the old code such work again under the present rules.
-func (c Chooser) FollowsShare(k aggregate.Key) bool {
+func (c Chooser) FollowsShare(k counts.Key) bool {
 	if outcome.FollowsShare(k.Kind, k.Operation) {
 		return true
 	}
@@ -69,7 +70,7 @@ func (c Chooser) FollowsShare(k aggregate.Key) bool {
 }
 
 // OfPeriods returns the reference of each period of a subject.
-func (c Chooser) OfPeriods(k aggregate.Key, periods []aggregate.Period) []Kind {
+func (c Chooser) OfPeriods(k counts.Key, periods []aggregate.Period) []Kind {
 	share, followsShare := c.fleet.Channel.Share, c.FollowsShare(k)
 	usesPast := min(share.Blue, share.Green) == 0 && c.dependsOnChannel(k.Service)
 	kinds := make([]Kind, len(periods))
@@ -83,7 +84,7 @@ func (c Chooser) OfPeriods(k aggregate.Key, periods []aggregate.Period) []Kind {
 
 // OfDurations is [Chooser.OfPeriods] for durations. If a retest has reopened the old code, that records none at first.
 // The past then remains the reference until the retest has had time to replace it.
-func (c Chooser) OfDurations(k aggregate.Key, periods []aggregate.Period) []Kind {
+func (c Chooser) OfDurations(k counts.Key, periods []aggregate.Period) []Kind {
 	kinds := c.OfPeriods(k, periods)
 	reopened, isRetest := c.fleet.OldCodeReopenedAt()
 	if !isRetest || !c.dependsOnChannel(k.Service) {
