@@ -22,7 +22,7 @@ func reportWithKind(s *shop, kind outcome.Kind) []sdk.Report {
 		in := outcome.Interval{From: slot, To: slot + 1, Counts: outcome.Counts{Ended: ended, Failed: failed}}
 		return outcome.Stream{Key: outcome.Key{Kind: k, Color: outcome.Color(blue), Name: name}, Intervals: []outcome.Interval{in}}
 	}
-	h := outcome.History{CompleteUntil: s.Now, CountsDelivery: true, CountsMidway: true}
+	h := outcome.History{CompleteUntil: s.Now, CountsDelivery: true, LaterScopes: outcome.FullScope - outcome.WithDelivery}
 	h.Streams = []outcome.Stream{stream(kind.Among(), 100, 10), stream(kind, 7, 7)}
 	of := sdk.ChannelReport{Channel: s.Channel.Name, Outcomes: h.Text()}
 	return []sdk.Report{{Identity: sdk.Identity{Service: "order", Color: blue}, Channels: []sdk.ChannelReport{of}}}

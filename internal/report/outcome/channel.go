@@ -196,7 +196,7 @@ func (c *Channel) Text(now time.Time, pace time.Duration) string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.collectNewCounts(now)
-	h := History{CompleteUntil: now, MaxReportInterval: pace, ReopenedSlot: c.reopenedSlot, CountsDelivery: true, CountsMidway: true}
+	h := History{CompleteUntil: now, MaxReportInterval: pace, ReopenedSlot: c.reopenedSlot, CountsDelivery: true, LaterScopes: FullScope - WithDelivery}
 	for k, s := range c.streams.Load().byKey {
 		if s.intervals = mergeOldIntervals(s.intervals, SlotOf(now)); len(s.intervals) > 0 {
 			h.Streams = append(h.Streams, Stream{k, s.intervals})

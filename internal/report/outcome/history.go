@@ -67,20 +67,15 @@ type History struct {
 	IsCut bool
 	// IsBrief is [Limit.IsBrief].
 	IsBrief bool
-	// CountsDelivery means that the process counts all kinds before the midway kinds. Versions from 0.9.0 on set it.
+	// CountsDelivery means that the process counts the scope [WithDelivery]. Versions from 0.9.0 on set it.
 	CountsDelivery bool
-	// CountsMidway means that the process counts the midway kinds.
-	CountsMidway bool
-	Streams      []Stream
+	// LaterScopes is the number of scopes after [WithDelivery] that the process counts. It is 0 in 0.9.0.
+	LaterScopes Scope
+	Streams     []Stream
 }
 
 // Scope returns the kinds that the process counts, if its version is supported.
-func (h *History) Scope() Scope {
-	if h.CountsMidway {
-		return WithMidway
-	}
-	return WithDelivery
-}
+func (h *History) Scope() Scope { return WithDelivery + h.LaterScopes }
 
 // minIntervalAgeFactor is the least age of an interval, as a multiple of its length.
 const minIntervalAgeFactor = 4

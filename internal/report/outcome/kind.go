@@ -1,5 +1,7 @@
 package outcome
 
+import "slices"
+
 // Kind says what a [Stream] counts.
 type Kind uint8
 
@@ -40,7 +42,7 @@ const (
 	// Retracted is an [Attempt] that has counted as failed only because its caller has cancelled it.
 	Retracted
 
-	// The midway kinds count the cut answers that only a process with [History.CountsMidway] notices: a body without a
+	// The midway kinds count the cut answers that only a process with the scope [WithMidway] notices: a body without a
 	// length that meets its write deadline, and one that is too long for HTTP/2. They also count the attempt of an entry
 	// whose own answer is cut. The readers of 0.9.0 skip these kinds.
 	midwayCall
@@ -104,7 +106,7 @@ const (
 // of a comparison must have the same scope, or one of them would seem to fail more often.
 type Scope uint8
 
-// The scopes.
+// The scopes. Their numbers are part of the report's format. Kinds that a released version does not count get a new one.
 const (
 	WithOuter    Scope = iota + 1
 	WithDelivery       // all supported versions of the SDK count it
@@ -153,6 +155,11 @@ func (k Kind) HasEffect() bool { return k.meaning().role != events }
 
 // Measure returns the name of an event's test in the verdict, or "" for other kinds.
 func (k Kind) Measure() string { return k.meaning().measure }
+
+// IsBlamedMeasure reports whether a name is the [Kind.Measure] of events that count as failures.
+func IsBlamedMeasure(name string) bool {
+	return slices.ContainsFunc(meanings[:], func(m meaning) bool { return m.role == blamedEvents && m.measure == name })
+}
 
 // Effect returns what counts of k add to the sum of its work in a scope. The number of failures may be negative, so
 // the sum needs [Counts.Clamp]. The result may share memory with c.

@@ -1,6 +1,9 @@
 package outcome
 
-import "testing"
+import (
+	"testing"
+	"time"
+)
 
 func TestEachKindHasAMeaning(t *testing.T) {
 	for k := range kindCount {
@@ -28,6 +31,15 @@ func TestEffectDependsOnTheScope(t *testing.T) {
 			if got := k.Effect(Counts{Ended: 7, Failed: 7}, scope); (effect{got.Ended, got.Failed}) != want[i] {
 				t.Errorf("kind %d in scope %d: got %+v, want %v", k, scope, got, want[i])
 			}
+		}
+	}
+}
+
+func TestHistoryTellsItsScope(t *testing.T) {
+	for _, scope := range []Scope{WithDelivery, FullScope, FullScope + 4} {
+		h, err := Parse(History{CompleteUntil: time.Unix(1, 0), CountsDelivery: true, LaterScopes: scope - WithDelivery}.Text())
+		if err != nil || h.Scope() != scope {
+			t.Errorf("got the scope %d, %v; want %d", h.Scope(), err, scope)
 		}
 	}
 }

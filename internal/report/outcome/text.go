@@ -22,10 +22,11 @@ import (
 // follows, plus 2 if a histogram follows. A reader skips streams of kinds that it does not know.
 const formatVersion = 1
 
-// An empty stream of one of these kinds sets a flag of the history. Earlier readers skip it.
+// An empty stream of one of these kinds sets a flag of the history. Earlier readers skip it. The colours of
+// outerFlag and deliveryFlag are the two digits of [History.LaterScopes], with the base colorCount.
 const (
-	deliveryFlag Kind = 124 // with the colour 1, it sets CountsMidway too
-	outerFlag    Kind = 125 // sets nothing; without it, 0.9.0 ignores the outer kinds of the whole service
+	deliveryFlag Kind = 124
+	outerFlag    Kind = 125 // without it, 0.9.0 ignores the outer kinds of the whole service
 	cutFlag      Kind = 126
 	briefFlag    Kind = 127
 )
@@ -51,8 +52,8 @@ func (h History) Text() string {
 		put(int64(briefFlag), 0, 0, 0)
 	}
 	if h.CountsDelivery {
-		put(int64(outerFlag), 0, 0, 0)
-		put(int64(deliveryFlag), boolNumber(h.CountsMidway), 0, 0)
+		put(int64(outerFlag), int64(h.LaterScopes/colorCount), 0, 0)
+		put(int64(deliveryFlag), int64(h.LaterScopes%colorCount), 0, 0)
 	}
 	for _, s := range h.Streams {
 		name := s.Name[:min(len(s.Name), maxNameBytes)]
@@ -106,12 +107,15 @@ func Parse(text string) (History, error) {
 	}
 	h := History{CompleteUntil: time.UnixMilli(r.readNumber(maxMillis)), MaxReportInterval: time.Duration(r.readNumber(maxReportIntervalMillis)) * time.Millisecond}
 	h.ReopenedSlot[1], h.ReopenedSlot[2] = Slot(r.readNumber(maxSlot)), Slot(r.readNumber(maxSlot))
+	var highDigit, lowDigit Color
 	for len(r.data) > 0 {
 		switch s := r.readStream(); {
 		case s.Kind < kindCount:
 			h.Streams = append(h.Streams, s)
 		case s.Kind == deliveryFlag:
-			h.CountsDelivery, h.CountsMidway = true, s.Color > 0
+			h.CountsDelivery, lowDigit = true, s.Color
+		case s.Kind == outerFlag:
+			highDigit = s.Color
 		case s.Kind == cutFlag:
 			h.IsCut = true
 		case s.Kind == briefFlag:
@@ -121,6 +125,7 @@ func Parse(text string) (History, error) {
 	if r.hasError {
 		return History{}, fmt.Errorf("%w: a number is missing or out of range", ErrMalformed)
 	}
+	h.LaterScopes = Scope(highDigit*colorCount + lowDigit)
 	return h, nil
 }
 

@@ -36,7 +36,8 @@ func TestHistoryHasTheFlagsThatReleasedReadersNeed(t *testing.T) {
 	now := time.Unix(1_800_000_000, 0)
 	recorder.Sample(now, []Release{{Channel: "shop"}})
 	got, err := base64.RawStdEncoding.DecodeString(recorder.Channel("shop").Text(now, time.Second))
-	if want := []byte{125, 0, 0, 0, 124, 1, 0, 0}; err != nil || !bytes.HasSuffix(got, want) {
+	const later = byte(FullScope - WithDelivery)
+	if want := []byte{125, later / 3, 0, 0, 124, later % 3, 0, 0}; err != nil || !bytes.HasSuffix(got, want) {
 		t.Errorf("got %v, %v; want the ending %v", got, err, want)
 	}
 }

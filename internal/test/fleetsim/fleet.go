@@ -29,7 +29,7 @@ type Process struct {
 	sdk.Identity
 	// IsCutOff hides its report, and HasNoCounts the outcomes in it.
 	IsCutOff, HasNoCounts bool
-	// LacksMidway clears [outcome.History.CountsMidway], as in the reports of 0.9.0.
+	// LacksMidway clears [outcome.History.LaterScopes], as in the reports of 0.9.0.
 	LacksMidway bool
 	// Heap is its live heap in bytes.
 	Heap int64
@@ -183,7 +183,7 @@ func (p *Process) updateReport() {
 	}
 	if p.LacksMidway {
 		history, _ := outcome.Parse(of.Outcomes)
-		history.CountsMidway = false
+		history.LaterScopes = 0
 		of.Outcomes = history.Text()
 	}
 	p.report = sdk.Report{Identity: p.Identity, Seq: p.report.Seq + 1, At: now, Origin: sdk.FromSource, Channels: []sdk.ChannelReport{of}}

@@ -3,7 +3,8 @@
 //
 // The table has a row for each process and no sums, because each reader sums other rows over another time. The verdict
 // takes the whole release, the baseline the last seconds of the processes that report, and the search for a cause
-// all that the reports have.
+// all that the reports have. No reader decides how a kind of count enters its sum: [KeyOf] names the work, and
+// [outcome.Kind.Effect] says what the count adds to it.
 package counts
 
 import (

@@ -24,8 +24,10 @@ func suspectOf(f verdict.Finding) cause.Suspect {
 	switch f.Measure {
 	case "":
 		s.HasBadResults = !s.IsSlow && f.Of != compare.UnitByKind[outcome.Log] && f.Of != compare.Processes
-	case compare.Answer, compare.Outcome, compare.NewWork, compare.Referred, compare.Brake, compare.Canceled:
+	case compare.Answer, compare.Outcome, compare.NewWork, compare.Referred, compare.Brake:
 		s.HasBadResults = true
+	default:
+		s.HasBadResults = outcome.IsBlamedMeasure(f.Measure)
 	}
 	return s
 }

@@ -53,10 +53,8 @@ func (t *serviceTests) testQuietWork(others []Signal) (found []Signal, isAwaited
 		return nil, false
 	}
 	// A suspicion blocks the step too, and may still end in an abort.
-	blamed := t.BlamedEvents()
 	if slices.ContainsFunc(others, func(s Signal) bool {
-		isBlamed := slices.ContainsFunc(blamed, func(k counts.Key) bool { return k.Kind.Measure() == s.Measure })
-		return s.Level != Weak && (s.Subject() == subjectFailures || isBlamed)
+		return s.Level != Weak && (s.Subject() == subjectFailures || outcome.IsBlamedMeasure(s.Measure))
 	}) {
 		return nil, false
 	}
@@ -69,7 +67,7 @@ func (t *serviceTests) testQuietWork(others []Signal) (found []Signal, isAwaited
 		}
 		isAwaited = isAwaited || waits
 	}
-	for _, k := range blamed {
+	for _, k := range t.BlamedEvents() {
 		_, periods := t.sumEvents(k)
 		w := t.sumQuietWork(periods)
 		waits, asks := w.judge(t.Pace.MayWait)
