@@ -153,7 +153,9 @@ func TestProcessIsNotReadyWhileItsServerConnectsToAMetadataReport(t *testing.T) 
 		})
 	})
 	f.prepareSearch()
-	srv, err := server.NewServer(server.WithServerRegistry(dubboregistry.WithEtcdV3(), dubboregistry.WithAddress("127.0.0.1:1")))
+	shutdown := global.DefaultShutdownConfig()
+	shutdown.InternalSignal = new(false) // its goroutine would never end
+	srv, err := server.NewServer(server.SetServerShutdown(shutdown), server.WithServerRegistry(dubboregistry.WithEtcdV3(), dubboregistry.WithAddress("127.0.0.1:1")))
 	if err != nil {
 		t.Fatal(err)
 	}
