@@ -294,7 +294,8 @@ func (u *upgradedSite) checkArchive() {
 
 // checkRewrite checks that the record keeps its facts when today's command writes it.
 func (u *upgradedSite) checkRewrite() {
-	u.run(exit.OK, "pause", "shop")
+	u.run(exit.NeedsOperator, "pause", "shop") // no process runs the release
+	u.expectValues("after pause", u.parse(u.Documents()[releaseID]), u.parse("state: {status: paused}"))
 	want := u.withoutPlan(u.stored.Rules[releaseID])
 	deleteFields(want, "revision", "state", "since", "base")
 	u.expectValues("after pause", u.withoutPlan(u.Documents()[releaseID]), want)
