@@ -3,16 +3,16 @@ package job
 import (
 	"context"
 	"errors"
-	"fmt"
 	"time"
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 // ErrNoJob reports that no process has run a job of that name yet.
-var ErrNoJob = errors.New("no such job")
+var ErrNoJob = message.DeclareError("damage.no-job", "no such job")
 
 // Admin controls the jobs of a service from outside its processes. Its methods may be called
 // concurrently.
@@ -105,10 +105,10 @@ func (a *Admin) loadAgreement(ctx context.Context, job string) (string, *Agreeme
 	}
 	x, err := ParseAgreement(text)
 	if err != nil {
-		return "", nil, fmt.Errorf("document %s: %w", id, err)
+		return "", nil, message.AboutDocument.NewError(id, err)
 	}
 	if x == nil {
-		return "", nil, fmt.Errorf("service %s, job %s: %w", a.service, job, ErrNoJob)
+		return "", nil, textAboutJob.NewError(a.service, job, ErrNoJob)
 	}
 	return text, x, nil
 }

@@ -1,7 +1,6 @@
 package job
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -10,11 +9,12 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 // ErrAgreement reports that the document of a job cannot be read.
-var ErrAgreement = errors.New("invalid agreement")
+var ErrAgreement = message.DeclareError("damage.agreement", "invalid agreement")
 
 // Agreement is the document of a job, which all processes of the service share. The first of the
 // members that may run the job keeps it up to date. Operators change it to pause the job or
@@ -72,13 +72,13 @@ func ParseAgreement(text string) (*Agreement, error) {
 	}
 	a := &Agreement{}
 	if err := yaml.Unmarshal([]byte(text), a); err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrAgreement, err)
+		return nil, message.Because.NewError(ErrAgreement, err)
 	}
 	switch {
 	case a.APIVersion != sdk.APIVersion:
-		return nil, fmt.Errorf("%w: apiVersion %q: %w", ErrAgreement, a.APIVersion, sdk.ErrUnknownVersion)
+		return nil, textAgreementVersion.NewError(ErrAgreement, a.APIVersion, sdk.ErrUnknownVersion)
 	case a.Definition.Items < 1 || a.Definition.Items > MaxItems || len(a.Owners) > a.Definition.Items:
-		return nil, fmt.Errorf("%w: invalid number of shards (%d) or shard owners (%d)", ErrAgreement, a.Definition.Items, len(a.Owners))
+		return nil, textAgreementShards.NewError(ErrAgreement, a.Definition.Items, len(a.Owners))
 	}
 	return a, nil
 }

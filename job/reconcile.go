@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -183,7 +184,7 @@ func (j *Job) syncAgreement(now time.Time) (*Agreement, []Member, error) {
 		}
 		a, err := ParseAgreement(text)
 		if err != nil {
-			return nil, nil, fmt.Errorf("document %s: %w", j.dataID, err)
+			return nil, nil, message.AboutDocument.NewError(j.dataID, err)
 		}
 		next, err := j.nextAgreement(ctx, a, members, now)
 		if err != nil {
@@ -201,7 +202,7 @@ func (j *Job) syncAgreement(now time.Time) (*Agreement, []Member, error) {
 		case next == a || there && (j.isAgreementRecent() || !leads):
 			return next, members, nil // all other processes compute the same
 		case !leads:
-			return nil, nil, fmt.Errorf("document %s: %w", j.dataID, errNoAgreement)
+			return nil, nil, message.AboutDocument.NewError(j.dataID, errNoAgreement)
 		}
 		if err := j.publishAgreement(ctx, next, text); !errors.Is(err, sdk.ErrConflict) {
 			return next, members, err

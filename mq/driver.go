@@ -2,14 +2,14 @@ package mq
 
 import (
 	"context"
-	"errors"
 
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 // ErrNoGroup means that the broker does not know a consumer group. Brokers accept clients that join
 // such a group without an error, but deliver no messages to them.
-var ErrNoGroup = errors.New("no such consumer group")
+var ErrNoGroup = message.DeclareError("broker.no-group", "no such consumer group")
 
 // Driver joins the consumer groups of one subscriber. It is an adapter to the client of a message
 // broker and holds the user's settings and the handler. Its methods may be called concurrently.

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/report/wiretext"
 	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/internal/rules/follow"
@@ -95,7 +96,7 @@ func (f *Follower) Loaded(ctx context.Context) error {
 		select {
 		case <-changed:
 		case <-ctx.Done():
-			return fmt.Errorf("document %s: %w", catalog.Migrations, errors.Join(err, context.Cause(ctx)))
+			return message.AboutDocument.NewError(catalog.Migrations, errors.Join(err, context.Cause(ctx)))
 		}
 	}
 }

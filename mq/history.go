@@ -10,12 +10,13 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 // Errors of histories. They are wrapped with the invalid value and its position.
 var (
-	ErrHistory   = errors.New("invalid migration history")
+	ErrHistory   = message.DeclareError("damage.migration", "invalid migration history")
 	ErrRewritten = errors.New("the migration history was rewritten")
 )
 
@@ -124,10 +125,10 @@ func ParseHistory(doc string) (*History, error) {
 	h := &History{APIVersion: sdk.APIVersion}
 	dec := yaml.NewDecoder(bytes.NewReader([]byte(doc)))
 	if err := dec.Decode(h); err != nil && !errors.Is(err, io.EOF) {
-		return nil, fmt.Errorf("%w: %w", ErrHistory, err)
+		return nil, message.Because.NewError(ErrHistory, err)
 	}
 	if err := h.buildIndex(); err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrHistory, err)
+		return nil, message.Because.NewError(ErrHistory, err)
 	}
 	return h, nil
 }
@@ -136,27 +137,27 @@ func ParseHistory(doc string) (*History, error) {
 func (h *History) buildIndex() error {
 	switch {
 	case h.APIVersion != sdk.APIVersion:
-		return fmt.Errorf("apiVersion %q: %w", h.APIVersion, sdk.ErrUnknownVersion)
+		return textAboutVersion.NewError(h.APIVersion, sdk.ErrUnknownVersion)
 	case slices.ContainsFunc(h.Requires, func(f string) bool { return f != featureLanes }):
 		return fmt.Errorf(`the field "requires" is %q: %w`, h.Requires, sdk.ErrUnknownFeature)
 	case h.Revision < 0:
-		return fmt.Errorf("revision %d is negative", h.Revision)
+		return textMigrationRevision.NewError(h.Revision)
 	case h.Epoch < 0 || int64(len(h.Marks)) != h.Epoch:
-		return fmt.Errorf("the history is at epoch %d but has %d marks; want one mark for each epoch", h.Epoch, len(h.Marks))
+		return textMigrationMarks.NewError(h.Epoch, len(h.Marks))
 	}
 	marks := make(map[string]bool, len(h.Marks))
 	for i, m := range h.Marks {
 		if !isValidEpochMark(m) {
-			return fmt.Errorf("marks[%d]: %q is not %d hexadecimal digits", i, m, epochMarkLength)
+			return textMigrationMark.NewError(i, m, epochMarkLength)
 		}
 		if marks[m] {
-			return fmt.Errorf("marks[%d]: duplicate mark %q", i, m)
+			return textMigrationDuplicate.NewError(i, m)
 		}
 		marks[m] = true
 	}
 	for i, sub := range h.Prepared {
 		if sub.Group == "" || sub.Topic == "" {
-			return fmt.Errorf("prepared[%d]: group or topic is missing", i)
+			return textMigrationPrepared.NewError(i)
 		}
 	}
 	h.epochRanges, h.lanes = map[subscriptionLaneKey][]epochRange{}, map[Subscription][]Lane{}
@@ -174,7 +175,7 @@ func (h *History) indexEntry(e Entry, channels map[string]string) error {
 	earlier := h.epochRanges[at]
 	switch {
 	case e.Service == "" || e.Group == "" || e.Topic == "" || e.Channel == "" && e.Lane == "":
-		return errors.New("service, group, topic or channel is missing")
+		return textMigrationEntry.NewError()
 	case e.Lane != "":
 		if err := h.checkLane(&e); err != nil {
 			return err
@@ -182,15 +183,15 @@ func (h *History) indexEntry(e Entry, channels map[string]string) error {
 	}
 	switch {
 	case e.From < 1 || e.From > h.Epoch:
-		return fmt.Errorf("start epoch (from: %d) is out of range 1..%d", e.From, h.Epoch)
+		return textMigrationStart.NewError(e.From, h.Epoch)
 	case e.To != 0 && (e.To <= e.From || e.To > h.Epoch):
-		return fmt.Errorf("end epoch (to: %d) is out of range %d..%d", e.To, e.From+1, h.Epoch)
+		return textMigrationEnd.NewError(e.To, e.From+1, h.Epoch)
 	case len(earlier) > 0 && (earlier[len(earlier)-1].to == 0 || earlier[len(earlier)-1].to > e.From):
-		return fmt.Errorf("start epoch (from: %d) overlaps the previous entry", e.From)
+		return textMigrationOverlap.NewError(e.From)
 	}
 	if e.To == 0 && e.Lane == "" {
 		if ch, ok := channels[e.Service]; ok && ch != e.Channel {
-			return fmt.Errorf("service %s has entries without an end epoch in two channels, %s and %s", e.Service, ch, e.Channel)
+			return textMigrationChannels.NewError(e.Service, ch, e.Channel)
 		}
 		channels[e.Service] = e.Channel
 	}

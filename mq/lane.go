@@ -61,7 +61,7 @@ func mayLeaveLaneGroup(self sdk.Caller, members []sdk.Caller) bool {
 func (h *History) checkLane(e *Entry) error {
 	switch {
 	case e.Channel != "":
-		return errors.New("an entry must name a channel or a lane, not both")
+		return textMigrationLane.NewError()
 	case len(e.By) == 0:
 		return errors.New(`the field "by" is required in an entry for a lane`)
 	case len(h.Requires) == 0:

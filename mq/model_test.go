@@ -43,7 +43,7 @@ func limitsToExplore() []explorationLimits {
 	return soak.Pick([]explorationLimits{{messages: 2}, {messages: 1, crashes: 1, failures: 1}}, []explorationLimits{{messages: 2, crashes: 1, failures: 1}})
 }
 
-type message struct {
+type modelMessage struct {
 	state, epoch, epochWhenStored, color, queue, offset uint8 // stored: the epoch published when the broker stored it
 }
 
@@ -57,7 +57,7 @@ type state struct {
 	producerEpochs      [producerCount]uint8 // newest epoch known
 	memberEpochs        [groupCount]uint8
 	hasGroupStarted     [groupCount]bool
-	msgs                [messageCount]message
+	msgs                [messageCount]modelMessage
 	queueLengths        [queueCount]uint8
 	readOffsets         [groupCount][queueCount]uint8 // next offset of the member; a crash may set it back to any earlier one
 	startOffsets        [groupCount][queueCount]uint8
@@ -252,7 +252,7 @@ func (x *explorer) send(s state, i int) (n int) {
 	return n
 }
 
-func (x *explorer) store(s state, i int, m message) state {
+func (x *explorer) store(s state, i int, m modelMessage) state {
 	m.state, m.offset = messageQueued, s.queueLengths[m.queue]
 	if x.variant.decidesByStoreTime {
 		m.epochWhenStored = s.publishedEpoch

@@ -59,7 +59,7 @@ func TestFinalRefusalOfADelayedRegistrationEndsTheProcess(t *testing.T) {
 		runWithFakeClock(t, channelWithShares(1, 1, sdk.Full, sdk.Full), func(b *testProcess) {
 			b.startInOutage(func() {}, refused)
 			b.advanceClock(refusal.LoginGracePeriod - time.Second)
-			b.wantNotReadyBecause(refused.Message)
+			b.wantNotReadyBecause(refused.Text.String())
 			b.wantEnd(nil)
 			b.advanceClock(time.Minute)
 			b.wantEnd(refused)

@@ -371,7 +371,7 @@ func (l *registryReader) instances(group, service string) ([]model.Instance, err
 	}
 	list, err := l.fallbackClient.SelectAllInstances(vo.SelectAllInstancesParam{ServiceName: service, GroupName: group})
 	if err == nil && len(list) == 0 && isListingRefused(l.fallbackClient, group, service) {
-		err = fmt.Errorf("failed to list instances of service %s: %w", service, refusal.ErrUnexplained)
+		err = textInstancesUnlisted.NewError(service, refusal.ErrUnexplained)
 	}
 	return list, err
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/nacos-group/nacos-sdk-go/v2/vo"
 
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/refusal"
 	"github.com/bluegreen-go/bluegreen/internal/process/fatal"
@@ -22,9 +23,9 @@ func explainRefusal(err error, p vo.RegisterInstanceParam) error {
 	}
 	switch n := metadataLength(p.Metadata); {
 	case p.Ip == "":
-		return &refusal.Error{Cause: refusal.Invalid, Message: "the IP address is empty; set one, in dubbo-go with protocol.WithIp"}
+		return &refusal.Error{Cause: refusal.Invalid, Text: message.Text("the IP address is empty; set one, in dubbo-go with protocol.WithIp")}
 	case n > metadataLimit:
-		return &refusal.Error{Cause: refusal.Invalid, Message: fmt.Sprintf("the metadata has %d characters, and Nacos accepts %d by default", n, metadataLimit)}
+		return &refusal.Error{Cause: refusal.Invalid, Text: message.Text(fmt.Sprintf("the metadata has %d characters, and Nacos accepts %d by default", n, metadataLimit))}
 	}
 	return err
 }

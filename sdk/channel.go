@@ -1,7 +1,6 @@
 package sdk
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 	"time"
@@ -177,7 +176,7 @@ func (d *Duration) UnmarshalText(text []byte) error {
 		return err
 	}
 	if v < 0 {
-		return fmt.Errorf("negative duration %q", text)
+		return textNegativeDuration.NewError(text)
 	}
 	*d = Duration(v)
 	return nil

@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/process/readiness"
 	"github.com/bluegreen-go/bluegreen/internal/report/outcome"
 	"github.com/bluegreen-go/bluegreen/internal/request/lostcolor"
@@ -283,7 +284,7 @@ func (c *Client) WaitLoaded(ctx context.Context) error {
 		return context.Cause(ctx)
 	case <-timer.C:
 		if err := c.Links().Source.Err; err != nil {
-			return fmt.Errorf("%w: %w", errRulesNotLoaded, err)
+			return message.Because.NewError(errRulesNotLoaded, err)
 		}
 		return errRulesNotLoaded
 	}

@@ -1,11 +1,11 @@
 package sdk
 
 import (
-	"errors"
 	"fmt"
 	"strings"
 
 	"github.com/bluegreen-go/bluegreen/internal/input/value"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 )
 
 // Color is the half of a service that a process belongs to. The zero value is [Neutral], which
@@ -23,7 +23,7 @@ const (
 var Colors = [...]Color{Blue, Green}
 
 // ErrUnknownColor is returned for a colour that is neither blue nor green.
-var ErrUnknownColor = errors.New("unknown colour")
+var ErrUnknownColor = message.DeclareError("value.unknown-color", "unknown colour")
 
 // ParseColor parses "blue" or "green" in upper or lower case; "" is [Neutral].
 func ParseColor(s string) (Color, error) {
@@ -35,7 +35,7 @@ func ParseColor(s string) (Color, error) {
 	case "green":
 		return Green, nil
 	}
-	return Neutral, fmt.Errorf("%w %q (want blue or green)%s", ErrUnknownColor, s, value.Meant(s, "blue", "green"))
+	return Neutral, textOtherColor.NewError(ErrUnknownColor, s, value.Meant(s, "blue", "green"))
 }
 
 // Other returns the opposite half; Neutral has none and returns itself.
@@ -137,7 +137,7 @@ func ParseStage(s string) (Stage, error) {
 			return Stage(i), nil
 		}
 	}
-	return Out, fmt.Errorf("unknown stage %q (want %s)%s", s, strings.Join(stageNames[:], ", "), value.Meant(s, stageNames[:]...))
+	return Out, textUnknownStageName.NewError(s, strings.Join(stageNames[:], ", "), value.Meant(s, stageNames[:]...))
 }
 
 // String returns the stage's name.

@@ -101,7 +101,7 @@ func unknownTimeZoneErrors(field string, when []condition.Condition) (errs []err
 			return
 		}
 		if _, err := time.LoadLocation(q.Time.Zone); err != nil {
-			errs = append(errs, &FieldError{Field: field, Err: fmt.Errorf("condition %q never matches in this process: %w", q, err)})
+			errs = append(errs, &FieldError{Field: field, Err: textNeverHere.NewError(q, err)})
 		}
 	})
 	return errs
@@ -186,11 +186,11 @@ func (c *Channel) validateEntry(v *validator) {
 	names := map[string]bool{}
 	for i, e := range c.Entry {
 		field := fmt.Sprintf("entry[%d]", i)
-		v.check(channelNamePattern.MatchString(e.Name), field+".name", "bad name %q: %v", e.Name, value.FlawOf(e.Name, channelNamePattern))
-		v.check(!names[e.Name], field+".name", "duplicate name %q", e.Name)
+		v.check(channelNamePattern.MatchString(e.Name), field+".name", textBadRuleName, e.Name, value.FlawOf(e.Name, channelNamePattern))
+		v.check(!names[e.Name], field+".name", textDuplicateName, e.Name)
 		names[e.Name] = true
-		v.check(e.Color != Neutral, field+".color", "must be blue or green")
-		v.check(len(e.When) > 0, field+".when", "at least one condition is required")
+		v.check(e.Color != Neutral, field+".color", textWantColor)
+		v.check(len(e.When) > 0, field+".when", textNoCondition)
 		for j := range e.When {
 			c.validateCondition(v, fmt.Sprintf("%s.when[%d]", field, j), &e.When[j])
 		}
@@ -198,9 +198,11 @@ func (c *Channel) validateEntry(v *validator) {
 }
 
 func (c *Channel) validateCondition(v *validator, field string, q *condition.Condition) {
-	q.Validate(func(below string, err error) { v.check(false, strings.TrimSuffix(field+"."+below, "."), "%v", err) })
+	q.Validate(func(below string, err error) {
+		v.check(false, strings.TrimSuffix(field+"."+below, "."), textCause, err)
+	})
 	q.Walk(func(q *condition.Condition) {
-		v.check(q.Attribute == "" || c.allowsAttribute(q.Attribute), field+".attribute", "unknown attribute %q (the document declares the attributes %q)", q.Attribute, c.Attributes)
+		v.check(q.Attribute == "" || c.allowsAttribute(q.Attribute), field+".attribute", textUnknownAttribute, q.Attribute, c.Attributes)
 	})
 }
 
@@ -225,18 +227,18 @@ func (c *Channel) Review(now time.Time) error {
 	})
 	for i := range c.Entry {
 		e, field := &c.Entry[i], fmt.Sprintf("entry[%d]", i)
-		if why := condition.Never(e.When); why != "" {
-			v.check(false, field+".when", "rule %s can never match: %s", e.Name, why)
+		if why := condition.Never(e.When); !why.IsZero() {
+			v.check(false, field+".when", textNeverMatches, e.Name, why)
 		}
-		v.check(e.Expires.IsZero() || now.Before(e.Expires), field+".expires", "rule %s has expired", e.Name)
+		v.check(e.Expires.IsZero() || now.Before(e.Expires), field+".expires", textRuleExpired, e.Name)
 		walkConditions(e.When, func(q *condition.Condition) {
 			if q.Time != nil {
 				err := q.Time.Validate()
-				v.check(err == nil, field+".when", "%v", err)
+				v.check(err == nil, field+".when", textCause, err)
 			}
 		})
 		if before := shadows[i]; before >= 0 {
-			v.check(false, field+".when", "rule %s is never reached: the earlier rule %s matches all of its requests", e.Name, c.Entry[before].Name)
+			v.check(false, field+".when", textShadowed, e.Name, c.Entry[before].Name)
 		}
 	}
 	return errors.Join(v.errs...)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/internal/rules/follow"
 	"github.com/bluegreen-go/bluegreen/internal/rules/kept"
@@ -83,7 +84,7 @@ func (c *Client) addLostDocuments(r *Report) (changeKeys []string) {
 		r.Sections[kept.Section] = append(r.Sections[kept.Section], data)
 		changeKeys = append(changeKeys, fmt.Sprint(doc.ID, " ", doc.Revision))
 		if doc.ID != catalog.Index && !strings.HasPrefix(doc.ID, catalog.Channel) {
-			r.Problems = append(r.Problems, fmt.Sprintf("%s: the document is missing or has an older revision; keeping revision %d", doc.ID, doc.Revision))
+			r.Problems = append(r.Problems, message.About.New(doc.ID, textKept.New(doc.Revision)).String())
 		}
 	}
 	return changeKeys

@@ -165,7 +165,7 @@ func (r *Rules) LaneProblem(id Identity) string {
 	case id.Lane == "" || r.origin == NotLoaded:
 		return ""
 	case l == nil:
-		return fmt.Sprintf("there is no lane %s", id.Lane)
+		return textNoLane.New(id.Lane).String()
 	case !l.services[id.Service]:
 		return fmt.Sprintf("lane %s does not list service %s", id.Lane, id.Service)
 	}
@@ -200,22 +200,22 @@ var headerNamePattern = regexp.MustCompile(`^[a-z0-9][a-z0-9-]{0,63}$`)
 func (ix *Index) validateLanes(v *validator) {
 	header := ix.Settings.LaneHeader
 	v.check(header == "" || headerNamePattern.MatchString(header) && !slices.Contains(reservedHeaders, header),
-		"settings.laneHeader", "%q is not a valid lane header: the name is malformed or reserved", header)
+		"settings.laneHeader", textLaneHeader, header)
 	for _, name := range slices.Sorted(maps.Keys(ix.Lanes)) {
 		l, field := ix.Lanes[name], "lanes."+name
-		v.check(CheckLane(name) == nil, field, "bad lane name (must match %s and must not be the name of a colour)", laneNamePattern)
-		v.check(len(l.Services) > 0, field+".services", "a lane needs at least one service")
+		v.check(CheckLane(name) == nil, field, textLaneName, laneNamePattern)
+		v.check(len(l.Services) > 0, field+".services", textLaneEmpty)
 		for i, s := range l.Services {
 			at := fmt.Sprintf("%s.services[%d]", field, i)
-			v.check(serviceNamePattern.MatchString(s), at, "bad service name %q: %v", s, value.FlawOf(s, serviceNamePattern))
-			v.check(!slices.Contains(l.Services[:i], s), at, "service %q is listed twice", s)
+			v.check(serviceNamePattern.MatchString(s), at, textBadService, s, value.FlawOf(s, serviceNamePattern))
+			v.check(!slices.Contains(l.Services[:i], s), at, textServiceTwice, s)
 		}
 		_, there := ix.Lanes[l.Parent]
-		v.check(there || l.Parent == "", field+".parent", "there is no lane %q", l.Parent)
-		v.check(!ix.hasCycle(name), field+".parent", "the parents of lane %q form a cycle", name)
+		v.check(there || l.Parent == "", field+".parent", textNoLane, l.Parent)
+		v.check(!ix.hasCycle(name), field+".parent", textLaneCycle, name)
 		for i := range l.When {
 			at := fmt.Sprintf("%s.when[%d]", field, i)
-			l.When[i].Validate(func(below string, err error) { v.check(false, strings.TrimSuffix(at+"."+below, "."), "%v", err) })
+			l.When[i].Validate(func(below string, err error) { v.check(false, strings.TrimSuffix(at+"."+below, "."), textCause, err) })
 		}
 	}
 }

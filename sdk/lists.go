@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/internal/rules/condition"
 	"github.com/bluegreen-go/bluegreen/internal/rules/follow"
@@ -153,7 +154,7 @@ func (s *ruleState) withLists(r *Rules) *Rules {
 			all = append(all, h.lastValid)
 		}
 		if h.problem != nil {
-			r.inputProblems = append(slices.Clip(r.inputProblems), Problem{Err: fmt.Errorf("list %s: %w", name, h.problem)})
+			r.inputProblems = append(slices.Clip(r.inputProblems), Problem{Err: message.AboutList.NewError(name, h.problem)})
 		}
 	}
 	return r.WithLists(all...)

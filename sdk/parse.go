@@ -13,6 +13,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/internal/input/fields"
 	"github.com/bluegreen-go/bluegreen/internal/input/value"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 )
 
 // Features that a document can list in requires.
@@ -27,11 +28,11 @@ var supportedFeatures = map[string]bool{featureEntryRules: true, featureTenantRi
 // Errors for documents that cannot be read. Each is wrapped in a [FieldError] or in an error of
 // the YAML reader.
 var (
-	ErrEmptyDocument   = errors.New("document is empty")
-	ErrTooLarge        = errors.New("document is too large")
-	ErrUnknownFeature  = errors.New("requires a feature that this version does not know")
-	ErrUnknownVersion  = errors.New("unknown apiVersion")
-	ErrInvalidDocument = errors.New("invalid document")
+	ErrEmptyDocument   = message.DeclareError("document.empty", "document is empty")
+	ErrTooLarge        = message.DeclareError("document.too-large", "document is too large")
+	ErrUnknownFeature  = message.DeclareError("rules.unknown-feature", "requires a feature that this version does not know")
+	ErrUnknownVersion  = message.DeclareError("rules.unknown-version", "unknown apiVersion")
+	ErrInvalidDocument = message.DeclareError("document.invalid", "invalid document")
 )
 
 // FieldError is one error in a rule document.
@@ -45,6 +46,9 @@ type FieldError struct {
 func (e *FieldError) Error() string {
 	return (*fields.Problem)(e).Error()
 }
+
+// Message returns the text of the error in the form that the panel translates.
+func (e *FieldError) Message() message.Message { return (*fields.Problem)(e).Message() }
 
 // Unwrap returns the cause.
 func (e *FieldError) Unwrap() error { return e.Err }
@@ -144,7 +148,7 @@ func Render(v any) (string, error) {
 		return "", err
 	}
 	if b.Len() > fields.MaxSize {
-		return "", fmt.Errorf("%w: %d bytes (limit %d)", ErrTooLarge, b.Len(), fields.MaxSize)
+		return "", textSizeAndLimit.NewError(ErrTooLarge, b.Len(), fields.MaxSize)
 	}
 	return b.String(), nil
 }
@@ -155,12 +159,12 @@ func decode(doc string, into any, mode fields.Mode) (*yaml.Node, error) {
 		return nil, ErrEmptyDocument
 	}
 	if len(doc) > fields.MaxSize {
-		return nil, fmt.Errorf("%w: %d bytes (limit %d)", ErrTooLarge, len(doc), fields.MaxSize)
+		return nil, textSizeAndLimit.NewError(ErrTooLarge, len(doc), fields.MaxSize)
 	}
 	root, problems := fields.Read(doc, into, mode)
 	errs := make([]error, len(problems))
 	for i, p := range problems {
-		errs[i] = &FieldError{Line: p.Line, Field: p.Field, Err: fmt.Errorf("%w: %w", ErrInvalidDocument, p.Err)}
+		errs[i] = &FieldError{Line: p.Line, Field: p.Field, Err: message.Because.NewError(ErrInvalidDocument, p.Err)}
 	}
 	return root, errors.Join(errs...)
 }
@@ -175,7 +179,7 @@ func recoverYAML(err *error) {
 
 func checkRequires(apiVersion string, requires []string) error {
 	if apiVersion != APIVersion {
-		return &FieldError{Field: "apiVersion", Err: fmt.Errorf("%w %q (want %q)", ErrUnknownVersion, apiVersion, APIVersion)}
+		return &FieldError{Field: "apiVersion", Err: textOtherVersion.NewError(ErrUnknownVersion, apiVersion, APIVersion)}
 	}
 	for _, f := range requires {
 		if !supportedFeatures[f] {
@@ -233,23 +237,23 @@ const maxShare = 1 << 20
 // Validate returns all errors in the channel. Each is a [*FieldError]; several are joined.
 func (c *Channel) Validate() error {
 	v := validator{}
-	v.check(channelNamePattern.MatchString(c.Name), "channel", "bad name %q: %v (want %s)", c.Name, value.FlawOf(c.Name, channelNamePattern), channelNamePattern)
-	v.check(c.Revision > 0, "revision", "must be positive, got %d", c.Revision)
-	v.check(c.State == Idle || c.State == Active, "state", "unknown state %q (want idle or active)", c.State)
-	v.check(c.WhenEmpty == UseOther || c.WhenEmpty == Fail || c.WhenEmpty == "", "whenEmpty", "unknown policy %q (want other or fail)", c.WhenEmpty)
-	v.check(len(c.Services) > 0 || c.State != Active, "services", "an active channel needs at least one service")
+	v.check(channelNamePattern.MatchString(c.Name), "channel", textBadName, c.Name, value.FlawOf(c.Name, channelNamePattern), channelNamePattern)
+	v.check(c.Revision > 0, "revision", textNotPositive, c.Revision)
+	v.check(c.State == Idle || c.State == Active, "state", textUnknownState, c.State)
+	v.check(c.WhenEmpty == UseOther || c.WhenEmpty == Fail || c.WhenEmpty == "", "whenEmpty", textUnknownPolicy, c.WhenEmpty)
+	v.check(len(c.Services) > 0 || c.State != Active, "services", textNoService)
 	seen := map[string]bool{}
 	for i, s := range c.Services {
 		field := fmt.Sprintf("services[%d]", i)
-		v.check(serviceNamePattern.MatchString(s), field, "bad service name %q: %v", s, value.FlawOf(s, serviceNamePattern))
-		v.check(!seen[s], field, "service %q is listed twice", s)
+		v.check(serviceNamePattern.MatchString(s), field, textBadService, s, value.FlawOf(s, serviceNamePattern))
+		v.check(!seen[s], field, textServiceTwice, s)
 		seen[s] = true
 	}
 	c.validateSharesAndStages(&v)
 	for _, f := range c.Needs() {
-		v.check(slices.Contains(c.Requires, f), "requires", "the document uses feature %q and must list it in requires", f)
+		v.check(slices.Contains(c.Requires, f), "requires", textUnlistedFeature, f)
 	}
-	v.check(c.Key == "" || c.allowsAttribute(c.Key), "key", "unknown attribute %q (the document declares the attributes %q)", c.Key, c.Attributes)
+	v.check(c.Key == "" || c.allowsAttribute(c.Key), "key", textUnknownAttribute, c.Key, c.Attributes)
 	c.validateEntry(&v)
 	c.validateRings(&v)
 	c.validatePasses(&v)
@@ -260,34 +264,34 @@ func (c *Channel) Validate() error {
 func (c *Channel) validateSharesAndStages(v *validator) {
 	for _, color := range Colors {
 		share, stage := c.Share.Of(color), c.Stage.Of(color)
-		v.check(share >= 0 && share <= maxShare, "share."+color.String(), "%d is out of range (want 0 to %d)", share, maxShare)
-		v.check(stage <= Full, "stage."+color.String(), "unknown stage")
+		v.check(share >= 0 && share <= maxShare, "share."+color.String(), textOutOfRange, share, 0, maxShare)
+		v.check(stage <= Full, "stage."+color.String(), textUnknownStage)
 		if c.State == Active && share > 0 {
-			v.check(stage >= Consuming, "share."+color.String(), "the share is %d, but the colour is at stage %s; a share above 0 needs stage consuming or full", share, stage)
+			v.check(stage >= Consuming, "share."+color.String(), textShareAtStage, share, stage)
 		}
 	}
-	v.check(c.Share.Blue > 0 || c.Share.Green > 0, "share", "both shares are 0; set at least one above 0")
+	v.check(c.Share.Blue > 0 || c.Share.Green > 0, "share", textNoShares)
 	if c.State == Active {
-		v.check(c.Stage.Blue == Full || c.Stage.Green == Full, "stage", "at least one colour must be at stage full")
+		v.check(c.Stage.Blue == Full || c.Stage.Green == Full, "stage", textNoneFull)
 	}
 }
 
 // Validate returns all errors in the index.
 func (ix *Index) Validate() error {
 	v := validator{}
-	v.check(ix.Revision > 0, "revision", "must be positive, got %d", ix.Revision)
+	v.check(ix.Revision > 0, "revision", textNotPositive, ix.Revision)
 	for _, name := range slices.Sorted(maps.Keys(ix.Channels)) {
 		rev := ix.Channels[name]
-		v.check(channelNamePattern.MatchString(name), "channels."+name, "bad channel name: %v", value.FlawOf(name, channelNamePattern))
-		v.check(rev > 0, "channels."+name, "revision %d is not positive", rev)
+		v.check(channelNamePattern.MatchString(name), "channels."+name, textBadChannelName, value.FlawOf(name, channelNamePattern))
+		v.check(rev > 0, "channels."+name, textRevisionNotPositive, rev)
 	}
 	for _, name := range slices.Sorted(maps.Keys(ix.Lists)) {
-		v.check(channelNamePattern.MatchString(name) && ix.Lists[name] > 0, "lists."+name, "want a valid list name and a revision above 0")
+		v.check(channelNamePattern.MatchString(name) && ix.Lists[name] > 0, "lists."+name, textListEntry)
 	}
 	for _, service := range slices.Sorted(maps.Keys(ix.Owners)) {
 		channel := ix.Owners[service]
-		v.check(serviceNamePattern.MatchString(service), "owners."+service, "bad service name: %v", value.FlawOf(service, serviceNamePattern))
-		v.check(channelNamePattern.MatchString(channel), "owners."+service, "bad channel name %q: %v", channel, value.FlawOf(channel, channelNamePattern))
+		v.check(serviceNamePattern.MatchString(service), "owners."+service, textBadServiceName, value.FlawOf(service, serviceNamePattern))
+		v.check(channelNamePattern.MatchString(channel), "owners."+service, textBadOwnerName, channel, value.FlawOf(channel, channelNamePattern))
 	}
 	ix.validateLanes(&v)
 	return errors.Join(v.errs...)
@@ -298,13 +302,13 @@ const maxProblems = 10
 
 type validator struct{ errs []error }
 
-func (v *validator) check(ok bool, field, format string, args ...any) {
+func (v *validator) check(ok bool, field string, format message.Format, args ...any) {
 	if ok || len(v.errs) > maxProblems {
 		return
 	}
 	if len(v.errs) == maxProblems {
-		v.errs = append(v.errs, errors.New("and more"))
+		v.errs = append(v.errs, textAndMore.NewError())
 		return
 	}
-	v.errs = append(v.errs, &FieldError{Field: field, Err: fmt.Errorf("%w: "+format, append([]any{ErrInvalidDocument}, args...)...)})
+	v.errs = append(v.errs, &FieldError{Field: field, Err: message.Because.NewError(ErrInvalidDocument, format.NewError(args...))})
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/input/value"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/rules/condition"
 )
 
@@ -68,7 +69,7 @@ func (c *compiledChannel) compilePasses(compiler *condition.Compiler) {
 func parsePublicKey(text string) (ed25519.PublicKey, error) {
 	key, err := base64.StdEncoding.DecodeString(text)
 	if err == nil && len(key) != ed25519.PublicKeySize {
-		err = fmt.Errorf("the key has %d bytes (want %d)", len(key), ed25519.PublicKeySize)
+		err = textKeySize.NewError(len(key), ed25519.PublicKeySize)
 	}
 	return key, err
 }
@@ -138,16 +139,16 @@ func (c *Channel) validatePasses(v *validator) {
 	if c.Passes == nil {
 		return
 	}
-	v.check(len(c.Passes.Keys) > 0 && len(c.Passes.Keys) <= maxPassKeys, "passes.keys", "got %d keys (want 1 to %d)", len(c.Passes.Keys), maxPassKeys)
+	v.check(len(c.Passes.Keys) > 0 && len(c.Passes.Keys) <= maxPassKeys, "passes.keys", textKeyCount, len(c.Passes.Keys), maxPassKeys)
 	for i, text := range c.Passes.Keys {
 		_, err := parsePublicKey(text)
-		v.check(err == nil, fmt.Sprintf("passes.keys[%d]", i), "invalid public key: %v", err)
+		v.check(err == nil, fmt.Sprintf("passes.keys[%d]", i), textPublicKey, err)
 	}
 	for i, g := range c.Passes.Guests {
 		field := fmt.Sprintf("passes.guests[%d]", i)
-		v.check(guestNamePattern.MatchString(g.Name), field+".name", "bad name %q: %v (want %s)", g.Name, value.FlawOf(g.Name, guestNamePattern), guestNamePattern)
-		v.check(!g.Until.IsZero(), field+".until", "required: every access pass needs an expiry time")
-		v.check(g.Color != Neutral, field+".color", "must be blue or green")
-		v.check(g.Color == Neutral || c.StageOf(g.Color) >= Registered, field+".color", "colour %s is at stage out; open it first", g.Color)
+		v.check(guestNamePattern.MatchString(g.Name), field+".name", textBadName, g.Name, value.FlawOf(g.Name, guestNamePattern), guestNamePattern)
+		v.check(!g.Until.IsZero(), field+".until", textPassExpiry)
+		v.check(g.Color != Neutral, field+".color", textWantColor)
+		v.check(g.Color == Neutral || c.StageOf(g.Color) >= Registered, field+".color", textPassColor, message.Color(g.Color))
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/input/value"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/rules/condition"
 )
 
@@ -47,8 +48,11 @@ type Zero struct {
 }
 
 // String returns a readable description.
-func (z *Zero) String() string {
-	return strings.TrimSuffix(fmt.Sprintf("%s is kept at zero since %s by %s: %s", z.Color, z.At.Format(time.RFC3339), z.By, z.Why), ": ")
+func (z *Zero) String() string { return z.Message().String() }
+
+// Message returns the text of [Zero.String] in the form that the panel translates.
+func (z *Zero) Message() message.Message {
+	return textZeroWithReason.New(message.Color(z.Color), z.At.Format(time.RFC3339), strings.TrimSuffix(z.By+": "+z.Why, ": "))
 }
 
 // Gray returns the colour that gets the new code first: the one that is not stable, or blue if
@@ -157,30 +161,30 @@ func (c *compiledChannel) explainRings(asked *condition.Request) (views []EntryV
 var ringNamePattern = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$`)
 
 func (c *Channel) validateRings(v *validator) {
-	v.check(len(c.Rings) == 0 || c.Key != "", "key", "required with rings: set it to the attribute that identifies a tenant")
+	v.check(len(c.Rings) == 0 || c.Key != "", "key", textRingKey)
 	last, names, tenants := 0, map[string]bool{}, map[string]string{}
 	for i := range c.Rings {
 		r, field := &c.Rings[i], fmt.Sprintf("rings[%d]", i)
-		v.check(ringNamePattern.MatchString(r.Name), field+".name", "bad name %q: %v", r.Name, value.FlawOf(r.Name, ringNamePattern))
-		v.check(!names[r.Name], field+".name", "duplicate name %q", r.Name)
+		v.check(ringNamePattern.MatchString(r.Name), field+".name", textBadRuleName, r.Name, value.FlawOf(r.Name, ringNamePattern))
+		v.check(!names[r.Name], field+".name", textDuplicateName, r.Name)
 		names[r.Name] = true
-		v.check(r.UpTo > last && r.UpTo <= 100, field+".upTo", "percentages must increase from one tenant ring to the next, up to 100; got %d after %d", r.UpTo, last)
+		v.check(r.UpTo > last && r.UpTo <= 100, field+".upTo", textRingOrder, r.UpTo, last)
 		last = r.UpTo
 		for j, tenant := range r.In {
 			in := tenants[tenant]
-			v.check(in == "", fmt.Sprintf("%s.in[%d]", field, j), "tenant %q is already in ring %s; a tenant can be in only one ring", tenant, in)
+			v.check(in == "", fmt.Sprintf("%s.in[%d]", field, j), textRingTenant, tenant, in)
 			tenants[tenant] = r.Name
 		}
 		if r.List != "" {
 			q := condition.Condition{Attribute: c.Key, List: r.List}
-			q.Validate(func(_ string, err error) { v.check(false, field+".list", "%v", err) })
+			q.Validate(func(_ string, err error) { v.check(false, field+".list", textCause, err) })
 			in := tenants["\n"+r.List]
-			v.check(in == "", field+".list", "list %s is already used by tenant ring %s", r.List, in)
+			v.check(in == "", field+".list", textRingList, r.List, in)
 			tenants["\n"+r.List] = r.Name
 		}
 		if i == len(c.Rings)-1 {
-			v.check(r.UpTo == 100, field+".upTo", "must be 100 for the last tenant ring, got %d", r.UpTo)
-			v.check(!r.listsTenants(), field, "the last ring contains all remaining tenants, so it must not set in or list")
+			v.check(r.UpTo == 100, field+".upTo", textRingEnd, r.UpTo)
+			v.check(!r.listsTenants(), field, textRingRest)
 		}
 	}
 }
@@ -189,8 +193,8 @@ func (c *Channel) validateZero(v *validator) {
 	if c.Zero == nil {
 		return
 	}
-	v.check(c.Zero.Color != Neutral, "zero.color", "must be blue or green")
-	v.check(c.Zero.By != "", "zero.by", "the operator's name is required")
+	v.check(c.Zero.Color != Neutral, "zero.color", textWantColor)
+	v.check(c.Zero.By != "", "zero.by", textZeroAuthor)
 	share := c.Share.Of(c.Zero.Color)
-	v.check(share == 0 || c.Zero.Color == Neutral, "share."+c.Zero.Color.String(), "the share is %d, but %s; an operator must lift it first", share, c.Zero)
+	v.check(share == 0 || c.Zero.Color == Neutral, "share."+c.Zero.Color.String(), textZeroShare, share, c.Zero)
 }

@@ -2,10 +2,10 @@ package sdk
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/registry/kubedns"
 	"github.com/bluegreen-go/bluegreen/internal/rules/condition"
 	"github.com/bluegreen-go/bluegreen/internal/rules/listdemand"
@@ -67,9 +67,9 @@ type Problem struct {
 // String returns the problem as one readable line.
 func (p Problem) String() string {
 	if p.Channel == "" {
-		return "index: " + p.Err.Error()
+		return message.AboutIndex.New(p.Err).String()
 	}
-	return "channel " + p.Channel + ": " + p.Err.Error()
+	return message.AboutChannel.New(p.Channel, p.Err).String()
 }
 
 // NewRules builds a snapshot from the index and the channels. The order of the channels does not
@@ -134,7 +134,7 @@ func (r *Rules) addActiveChannel(ch *Channel) {
 			winner, loser = c, first
 		}
 		r.channelByService[s] = winner
-		r.problems = append(r.problems, Problem{loser.Name, fmt.Errorf("service %q belongs to active channel %q", s, winner.Name)})
+		r.problems = append(r.problems, Problem{loser.Name, textOtherOwner.NewError(s, winner.Name)})
 	}
 }
 

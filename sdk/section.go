@@ -58,7 +58,7 @@ func (c *Client) addSections(r *Report, parts []namedPart) (changeKeys []string)
 		c.callSafely("part "+p.name, func() {
 			key, err := r.addSection(p.name, s.Section())
 			if err != nil {
-				key = fmt.Sprintf("section %s is omitted from the report: %v", p.name, err)
+				key = textSectionOmitted.New(p.name, err).String()
 				r.Problems = append(r.Problems, key)
 			}
 			changeKeys = append(changeKeys, key)
@@ -79,7 +79,7 @@ func (r *Report) addSection(name string, value any) (changeKey string, err error
 		return "", err
 	}
 	if len(data) > maxSectionBytes {
-		return "", fmt.Errorf("the section is larger than %d bytes", maxSectionBytes)
+		return "", textSectionSize.NewError(maxSectionBytes)
 	}
 	if r.Sections == nil {
 		r.Sections = map[string][]json.RawMessage{}

@@ -2,12 +2,12 @@ package sdk
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"hash/fnv"
 	"slices"
 	"strings"
 
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/internal/rules/follow"
 	"github.com/bluegreen-go/bluegreen/internal/rules/listdemand"
@@ -15,8 +15,8 @@ import (
 
 // Errors of documents that are well-formed but must not be followed.
 var (
-	ErrWrongName         = errors.New("the document belongs to a different channel")
-	errChannelNotInIndex = errors.New("the channel is active, but not in the index")
+	ErrWrongName         = message.DeclareError("document.wrong-channel", "the document belongs to a different channel")
+	errChannelNotInIndex = message.DeclareError("report.not-in-index", "the channel is active, but not in the index")
 )
 
 // ruleState checks documents as they arrive and keeps the last good version of each. It does no

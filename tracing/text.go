@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -29,12 +30,12 @@ const (
 
 // Errors of a received text. A text with an error is ignored completely.
 var (
-	ErrSyntax  = errors.New("tracing: the request's colour decisions are malformed")
-	ErrTooLong = errors.New("tracing: the request's colour decisions are too long")
-	ErrOrder   = errors.New("tracing: channels are duplicated or out of order")
-	ErrColor   = errors.New("tracing: unknown colour letter")
-	ErrVersion = errors.New("tracing: the request's colour decisions use a newer format")
-	ErrDoubled = errors.New("tracing: the request carries several different decisions") // reported by carriers, not by Parse
+	ErrSyntax  = message.DeclareError("carried.syntax", "tracing: the request's colour decisions are malformed")
+	ErrTooLong = message.DeclareError("carried.too-long", "tracing: the request's colour decisions are too long")
+	ErrOrder   = message.DeclareError("carried.order", "tracing: channels are duplicated or out of order")
+	ErrColor   = message.DeclareError("carried.color", "tracing: unknown colour letter")
+	ErrVersion = message.DeclareError("carried.version", "tracing: the request's colour decisions use a newer format")
+	ErrDoubled = message.DeclareError("carried.doubled", "tracing: the request carries several different decisions") // reported by carriers, not by Parse
 )
 
 // Parse parses the text of a trail and appends its decisions to buf[:0]. It does not allocate if

@@ -125,11 +125,11 @@ func (c *Coordinator) scheduleReread(l *memberList) {
 func (c *Coordinator) Members(ctx context.Context, name string) ([]job.Member, error) {
 	client, err := c.namingClient.Get(ctx)
 	if err != nil {
-		return nil, c.wrapError(ctx, "list members of "+name, err)
+		return nil, textMembersUnlisted.NewError(name, c.docs.Location(), c.addDiagnosis(ctx, err))
 	}
 	hosts, err := attempt.Run(ctx, func() ([]model.Instance, error) { return client.Instances(c.group, name) })
 	if err != nil {
-		return nil, c.wrapError(ctx, "list members of "+name, err)
+		return nil, textMembersUnlisted.NewError(name, c.docs.Location(), c.addDiagnosis(ctx, err))
 	}
 	members := instancesToMembers(hosts)
 	c.repairRegistration(client, name, members)
@@ -162,7 +162,7 @@ func (c *Coordinator) repairRegistration(client *naming.Client, name string, fou
 func (c *Coordinator) Jobs(ctx context.Context) ([]string, error) {
 	client, err := c.namingClient.Get(ctx)
 	if err != nil {
-		return nil, c.wrapError(ctx, "list jobs", err)
+		return nil, textJobsUnlisted.NewError(c.docs.Location(), c.addDiagnosis(ctx, err))
 	}
 	jobs, err := attempt.Run(ctx, func() ([]string, error) {
 		names, err := client.Services(c.group)
@@ -179,7 +179,7 @@ func (c *Coordinator) Jobs(ctx context.Context) ([]string, error) {
 		return jobs, err
 	})
 	if err != nil {
-		return nil, c.wrapError(ctx, "list jobs", err)
+		return nil, textJobsUnlisted.NewError(c.docs.Location(), c.addDiagnosis(ctx, err))
 	}
 	return jobs, nil
 }

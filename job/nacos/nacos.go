@@ -118,7 +118,7 @@ func (c *Coordinator) withRequestSlot(ctx context.Context, f func() error) error
 		defer func() { <-c.requestSlots }()
 		return f()
 	case <-ctx.Done():
-		return fmt.Errorf("nacos: gave up waiting for one of %d in-flight requests to finish: %w", maxConcurrentRequests, context.Cause(ctx))
+		return textTooManyRequests.NewError(maxConcurrentRequests, context.Cause(ctx))
 	}
 }
 
@@ -146,8 +146,13 @@ func (c *Coordinator) runInBackground(f func()) {
 
 // wrapError returns an error that contains the operation, the address and the cause.
 func (c *Coordinator) wrapError(ctx context.Context, what string, err error) error {
-	if !errors.Is(err, nacos.ErrClosed) {
-		err = c.probe.Explain(ctx, err)
+	return fmt.Errorf("nacos: %s at %s: %w", what, c.docs.Location(), c.addDiagnosis(ctx, err))
+}
+
+// addDiagnosis adds the result of a connection test of the servers to an error.
+func (c *Coordinator) addDiagnosis(ctx context.Context, err error) error {
+	if errors.Is(err, nacos.ErrClosed) {
+		return err
 	}
-	return fmt.Errorf("nacos: %s at %s: %w", what, c.docs.Location(), err)
+	return c.probe.Explain(ctx, err)
 }

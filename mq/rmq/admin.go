@@ -3,8 +3,6 @@ package rmq
 import (
 	"context"
 	"crypto/tls"
-	"errors"
-	"fmt"
 
 	"github.com/apache/rocketmq-client-go/v2/primitive"
 
@@ -48,7 +46,7 @@ type AdminConfig struct {
 func OpenAdmin(c AdminConfig) (*Admin, error) {
 	nameServers, err := remoting.ParseNameServers(c.NameServers...)
 	if err != nil {
-		return nil, fmt.Errorf("RocketMQ needs a name server: %w", err)
+		return nil, textNeedsNameServer.NewError(err)
 	}
 	cluster := remoting.NewAdminCluster(nameServers, remoting.Options{Credentials: remotingCredentials(c.Credentials), TLS: c.TLS, Namespace: c.Namespace})
 	return &Admin{
@@ -76,7 +74,7 @@ func (a *Admin) EnsureTopic(ctx context.Context, topic string, queues int) error
 func (a *Admin) listBrokers(ctx context.Context) ([]remoting.Broker, error) {
 	brokers, err := a.cluster.Brokers(ctx, "")
 	if err == nil && len(brokers) == 0 {
-		err = errors.New("no broker is registered at the name server")
+		err = textNoBroker.NewError()
 	}
 	return brokers, err
 }

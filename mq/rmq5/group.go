@@ -30,7 +30,7 @@ func (d *Driver) queryBrokers(ctx context.Context, topic string) (brokers []*v2.
 		d.lateTopics.MarkMissing(topic)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("failed to get the route of topic %s: %w", topic, err)
+		return nil, textRouteUnread.NewError(topic, err)
 	}
 	d.lateTopics.MarkFound(topic)
 	for _, q := range answer.GetMessageQueues() {

@@ -3,7 +3,6 @@ package nacos
 import (
 	"context"
 	"errors"
-	"fmt"
 	"time"
 
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
@@ -57,7 +56,7 @@ func (n *Nacos) CheckAdminAPI(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, abilityCheckTimeout)
 	defer cancel()
 	if _, err := n.loadWithMetadata(ctx, catalog.SelfTest); isDenied(err) {
-		return fmt.Errorf("the admin API is forbidden, so backups fail: %w", err)
+		return textAdminForbidden.NewError(err)
 	}
 	return nil
 }
@@ -72,7 +71,7 @@ func (n *Nacos) explainAdminAPI(err error) error {
 	case !isDenied(err):
 		return err
 	case n.cfg.Username == "":
-		return fmt.Errorf("%w; Nacos requires a login for its admin API, although clients need none: set %s and %s", err, EnvUsername, EnvPassword)
+		return textAdminLogin.NewError(err, EnvUsername, EnvPassword)
 	}
-	return fmt.Errorf("%w; give the user %q the right to read this namespace, or change %s", err, n.cfg.Username, EnvUsername)
+	return textAdminRight.NewError(err, n.cfg.Username, EnvUsername)
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -25,7 +24,7 @@ const maxConcurrentQueries = 8 // concurrent requests
 func (n *Nacos) listServicesWithReports(ctx context.Context, r *naming.Client) ([]string, error) {
 	names, err := attempt.Run(ctx, func() ([]string, error) { return r.Services(n.cfg.Group) })
 	if err != nil {
-		return nil, fmt.Errorf("nacos: failed to list services from %s: %w", n.cfg.displayAddress(), n.addDiagnosis(ctx, err))
+		return nil, textServicesUnlisted.NewError(n.cfg.displayAddress(), n.addDiagnosis(ctx, err))
 	}
 	return slices.DeleteFunc(names, func(name string) bool { return !strings.HasPrefix(name, AgentPrefix) }), nil
 }
@@ -42,7 +41,7 @@ func (n *Nacos) Agents(ctx context.Context) ([]sdk.Report, error) {
 	}
 	r, err := n.reportReader.Get(ctx)
 	if err != nil {
-		return nil, fmt.Errorf("nacos: failed to read agent reports from %s: %w", n.cfg.displayAddress(), n.addDiagnosis(ctx, err))
+		return nil, textReportsUnread.NewError(n.cfg.displayAddress(), n.addDiagnosis(ctx, err))
 	}
 	v, err := n.queryServices(ctx, r)
 	return v.reports, errors.Join(err, v.decodeErr)
@@ -110,10 +109,10 @@ func decodeReports(service string, hosts []model.Instance) ([]sdk.Report, error)
 	for _, boot := range slices.Sorted(maps.Keys(processes)) {
 		report, err := decodeParts(processes[boot])
 		if err == nil && (report.Identity.Service != service || report.Identity.Boot != boot) {
-			err = errors.New("the report belongs to a different process")
+			err = textOtherProcess.NewError()
 		}
 		if err != nil {
-			errs = append(errs, fmt.Errorf("nacos: agent %s/%s at %s: %w", service, boot, where[boot], err))
+			errs = append(errs, textAboutAgent.NewError(service, boot, where[boot], err))
 			continue
 		}
 		report.Address = where[boot]

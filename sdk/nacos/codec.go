@@ -3,7 +3,6 @@ package nacos
 import (
 	"bytes"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"maps"
 	"math"
@@ -203,10 +202,10 @@ func unmarshal(text string) (sdk.Report, error) {
 		return sdk.Report{}, fmt.Errorf("report: %w", err)
 	}
 	if w.Version < 1 {
-		return sdk.Report{}, fmt.Errorf("report: invalid format version %d", w.Version)
+		return sdk.Report{}, textBadReportVersion.NewError(w.Version)
 	}
 	if w.Service == "" || w.Boot == "" {
-		return sdk.Report{}, errors.New("report: the service name or the boot id is missing")
+		return sdk.Report{}, textAnonymous.NewError()
 	}
 	color, err := sdk.ParseColor(w.Color)
 	if err != nil {
@@ -257,7 +256,7 @@ func truncateList(list []string) []string {
 	out := make([]string, 0, min(len(list), maxListEntries))
 	for i, s := range list {
 		if i == maxListEntries-1 && len(list) > maxListEntries {
-			return append(out, fmt.Sprintf("and %d more", len(list)-i))
+			return append(out, textAndMore.New(len(list)-i).String())
 		}
 		out = append(out, shorten.Middle(s, min(maxEntryBytes, maxListEntries*maxTextBytes/cap(out))))
 	}

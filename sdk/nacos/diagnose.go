@@ -6,13 +6,14 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/nacosprobe"
 )
 
 // Location returns the address, namespace, group and user of this Nacos, for logs and display.
 func (n *Nacos) Location() string {
 	var b strings.Builder
-	b.WriteString(n.cfg.displayAddress())
+	b.WriteString(n.cfg.displayAddress().String())
 	if n.cfg.Namespace != "" {
 		fmt.Fprintf(&b, ", namespace %q", n.cfg.Namespace)
 	}
@@ -24,11 +25,11 @@ func (n *Nacos) Location() string {
 }
 
 // displayAddress returns the configured address.
-func (c Config) displayAddress() string {
+func (c Config) displayAddress() message.Message {
 	if c.Address == "" {
-		return "the servers listed by " + c.Endpoint
+		return textEndpoint.New(c.Endpoint)
 	}
-	return c.Address
+	return message.Text(c.Address)
 }
 
 // Location returns the location of the Nacos.

@@ -3,13 +3,13 @@ package nacos
 import (
 	"context"
 	"errors"
-	"fmt"
 	"log/slog"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/configclient"
 	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/internal/wait/pause"
@@ -36,7 +36,7 @@ const (
 )
 
 // errFalseConflict calls for [Nacos.publishOverDuplicate].
-var errFalseConflict = errors.New("the server has rejected a correct comparison")
+var errFalseConflict = message.DeclareError("nacos.false-conflict", "the server has rejected a correct comparison")
 
 // embeddedCluster publishes to a cluster with embedded storage. Its methods may be called concurrently.
 type embeddedCluster struct {
@@ -82,7 +82,7 @@ func (c *embeddedCluster) swap(ctx context.Context, dataID, content, old string)
 		if stored == content {
 			return nil
 		}
-		return fmt.Errorf("publish document %s: %w", dataID, ErrConflict)
+		return textPublishFailed.NewError(dataID, ErrConflict)
 	}
 	if err := c.replace(ctx, dataID, content, old); err != nil {
 		return c.confirm(ctx, dataID, content, old, err)
@@ -169,16 +169,16 @@ func (c *embeddedCluster) confirm(ctx context.Context, dataID, content, old stri
 	stored, err := c.repairCache(ctx, dataID)
 	switch {
 	case err != nil:
-		return fmt.Errorf("publish document %s: %w: %w: %w", dataID, ErrUncertain, cause, err)
+		return textPublishUnconfirmed.NewError(dataID, ErrUncertain, cause, err)
 	case stored == content:
 		c.doubtful.Delete(dataID)
 		return nil
 	case !isReplaceable(stored, old):
-		return fmt.Errorf("publish document %s: %w", dataID, ErrConflict)
+		return textPublishFailed.NewError(dataID, ErrConflict)
 	case isRejectedComparison(cause) && !errors.Is(cause, errFalseConflict):
-		cause = fmt.Errorf("%w: %w", errFalseConflict, cause)
+		cause = message.Because.NewError(errFalseConflict, cause)
 	}
-	return fmt.Errorf("publish document %s: %w", dataID, explainFailedWrite(cause))
+	return textPublishFailed.NewError(dataID, explainFailedWrite(cause))
 }
 
 // repairCache makes the cache serve the stored document, and returns the first one that it has read.
@@ -225,7 +225,7 @@ func (n *Nacos) loadStored(ctx context.Context, dataID string) (string, error) {
 	defer cancel()
 	stored, err := n.loadWithMetadata(ctx, dataID)
 	if err != nil {
-		return "", fmt.Errorf("nacos: failed to read %s from the embedded storage of the cluster, through its HTTP port: %w", dataID, err)
+		return "", textEmbeddedUnread.NewError(dataID, err)
 	}
 	return stored.Content, nil
 }

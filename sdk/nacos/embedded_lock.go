@@ -2,7 +2,6 @@ package nacos
 
 import (
 	"context"
-	"fmt"
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
@@ -41,7 +40,7 @@ func (c *embeddedCluster) swapWithLock(ctx context.Context, dataID, content, old
 		old = content // the comparison shows whether the database has it too
 	}
 	if !isReplaceable(cached, old) {
-		return fmt.Errorf("publish document %s: %w", dataID, ErrConflict)
+		return textPublishFailed.NewError(dataID, ErrConflict)
 	}
 	if err := c.replace(ctx, dataID, content, old); err != nil {
 		return c.confirm(ctx, dataID, content, old, err)
@@ -79,7 +78,7 @@ func (c *embeddedCluster) lock(ctx context.Context, dataID, content, old string)
 			return nil, context.Cause(ctx)
 		}
 		if cached, err := c.loadCached(ctx, dataID); err == nil && !isReplaceable(cached, old) && cached != content {
-			return nil, fmt.Errorf("publish document %s: %w", dataID, ErrConflict)
+			return nil, textPublishFailed.NewError(dataID, ErrConflict)
 		}
 		if !isBroken && time.Since(began) >= lockTimeout {
 			isBroken = true

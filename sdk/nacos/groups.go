@@ -3,7 +3,6 @@ package nacos
 import (
 	"context"
 	"errors"
-	"fmt"
 	"sync"
 
 	"github.com/bluegreen-go/bluegreen/internal/report/appconfig"
@@ -55,7 +54,7 @@ func (g configGroup) Load(ctx context.Context, dataID string) (string, error) {
 
 func (g configGroup) explainDenial(err error) error {
 	if lacksRights(err) {
-		return fmt.Errorf("%w: the Nacos user %q lacks rights for group %s; see CONFIG_GROUPS in deploy/nacos/roles.sh", sdk.ErrPermanent, g.cfg.Username, g.cfg.Group)
+		return textGroupRights.NewError(sdk.ErrPermanent, g.cfg.Username, g.cfg.Group)
 	}
 	return err
 }

@@ -2,7 +2,6 @@ package nacos
 
 import (
 	"context"
-	"fmt"
 	"slices"
 
 	"github.com/bluegreen-go/bluegreen/internal/nacos/configclient"
@@ -13,7 +12,7 @@ import (
 func (n *Nacos) List(ctx context.Context) (ids []string, err error) {
 	ids, err = withClient(ctx, n, (*configclient.Client).List)
 	if err != nil {
-		return nil, fmt.Errorf("nacos: failed to list the documents at %s: %w", n.Location(), n.addDiagnosis(ctx, n.explainAdminAPI(err)))
+		return nil, textDocumentsUnlisted.NewError(n.Location(), n.addDiagnosis(ctx, n.explainAdminAPI(err)))
 	}
 	slices.Sort(ids)
 	return slices.Compact(ids), nil

@@ -22,13 +22,13 @@ import (
 )
 
 // ErrClosed is returned by all methods after [Nacos.Close].
-var ErrClosed error = permanentError("nacos: closed")
+var ErrClosed error = permanentError{errors.New("nacos: closed")}
 
 // permanentError is an error that a retry cannot fix.
-type permanentError string
+type permanentError struct{ error }
 
-// Error implements error.
-func (p permanentError) Error() string { return string(p) }
+// Unwrap returns the error with the text.
+func (p permanentError) Unwrap() error { return p.error }
 
 // Is makes the error match [sdk.ErrPermanent].
 func (permanentError) Is(target error) bool { return target == sdk.ErrPermanent }
@@ -155,7 +155,7 @@ func (n *Nacos) loadCached(ctx context.Context, dataID string) (string, error) {
 }
 
 func (n *Nacos) loadError(ctx context.Context, dataID string, err error) error {
-	return fmt.Errorf("nacos: failed to load %s from %s: %w", dataID, n.cfg.displayAddress(), n.addDiagnosis(ctx, err))
+	return textLoadFailed.NewError(dataID, n.cfg.displayAddress(), n.addDiagnosis(ctx, err))
 }
 
 // Close withdraws the report, stops all watches and closes the connections. It waits no longer

@@ -3,17 +3,17 @@ package nacos
 import (
 	"context"
 	"errors"
-	"fmt"
 
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/configclient"
 	"github.com/bluegreen-go/bluegreen/internal/report/appconfig"
 )
 
 // Reasons why a release could not replace a document.
-const (
-	errBeta             permanentError = "it has a beta release in Nacos; publish or stop the beta first"
-	errOutdatedChecksum permanentError = "its md5 in the database of Nacos does not match its content, as after an edit by SQL; publish it once in the console"
-	errOtherContent     permanentError = "Nacos serves this host another content than it has stored; end a beta or gray release of the document, or publish it once in the console"
+var (
+	errBeta             = permanentError{message.DeclareError("nacos.beta", "it has a beta release in Nacos; publish or stop the beta first")}
+	errOutdatedChecksum = permanentError{message.DeclareError("nacos.checksum", "its md5 in the database of Nacos does not match its content, as after an edit by SQL; publish it once in the console")}
+	errOtherContent     = permanentError{message.DeclareError("nacos.other-content", "Nacos serves this host another content than it has stored; end a beta or gray release of the document, or publish it once in the console")}
 )
 
 var _ appconfig.Inspector = configGroup{}
@@ -53,7 +53,7 @@ func (g configGroup) Rehearse(ctx context.Context, dataID, content string) error
 	case g.embedded.isDetected.Load():
 		_, _ = g.embedded.repairCache(ctx, dataID) // after an error, the next publisher tries again
 	}
-	return fmt.Errorf("compare-and-set fails: %w", errOtherContent)
+	return textCASFails.NewError(errOtherContent)
 }
 
 // Publish is like [Nacos.Publish], and keeps what the console shows about the document.

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"unicode/utf16"
 
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -27,7 +28,7 @@ const (
 )
 
 // errIncompleteParts means that the parts of a process do not form one complete report.
-var errIncompleteParts = errors.New("the report's parts are incomplete or inconsistent")
+var errIncompleteParts = message.DeclareError("report.parts", "the report's parts are incomplete or inconsistent")
 
 // encodeParts splits a report into parts.
 func encodeParts(r *sdk.Report) ([]map[string]string, error) {
@@ -105,7 +106,7 @@ func decodeParts(parts []map[string]string) (sdk.Report, error) {
 	var text strings.Builder
 	for _, piece := range pieces {
 		if piece == "" {
-			return sdk.Report{}, fmt.Errorf("report %d: %w", newest, errIncompleteParts)
+			return sdk.Report{}, textAboutReport.NewError(newest, errIncompleteParts)
 		}
 		text.WriteString(piece[1:])
 	}

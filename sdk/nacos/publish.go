@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/configclient"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/refusal"
 	"github.com/bluegreen-go/bluegreen/internal/wait/pause"
@@ -21,9 +22,9 @@ var (
 	// replace. It wraps [sdk.ErrConflict].
 	ErrConflict = fmt.Errorf("nacos: %w", sdk.ErrConflict)
 	// ErrUncertain means that the publish may have succeeded, or may still succeed.
-	ErrUncertain = errors.New("nacos: it is not known whether the document was published")
+	ErrUncertain = message.DeclareError("nacos.uncertain", "nacos: it is not known whether the document was published")
 	// ErrNoCAS means that the server ignores compare-and-set: Nacos before 2.3.2 with its embedded storage.
-	ErrNoCAS error = permanentError("nacos: the server ignores compare-and-set (with the embedded storage, Nacos 2.3.2 or later is needed; or use MySQL)")
+	ErrNoCAS error = permanentError{message.DeclareError("nacos.no-cas", "nacos: the server ignores compare-and-set (with the embedded storage, Nacos 2.3.2 or later is needed; or use MySQL)")}
 )
 
 const (
@@ -56,7 +57,7 @@ func (n *Nacos) Publish(ctx context.Context, dataID, content, old string) error 
 			return err
 		}
 		if now == "" {
-			return fmt.Errorf("publish document %s: %w: the document was deleted", dataID, ErrConflict)
+			return textDeleted.NewError(dataID, ErrConflict)
 		}
 	}
 	if err := n.swap(ctx, dataID, content, old); err != nil {
@@ -73,7 +74,7 @@ func (n *Nacos) Remove(ctx context.Context, dataID, old string) error {
 		return err
 	}
 	if _, err := withClient(ctx, n, func(c *configclient.Client) (any, error) { return nil, c.Remove(dataID) }); err != nil {
-		return fmt.Errorf("failed to remove document %s: %w", dataID, err)
+		return textRemoveFailed.NewError(dataID, err)
 	}
 	n.awaitReadable(ctx, dataID, old)
 	return nil
@@ -118,7 +119,7 @@ func comparisonFor(old string) string {
 
 func (n *Nacos) swap(ctx context.Context, dataID, content, old string) (err error) {
 	if content == "" {
-		return fmt.Errorf("nacos: cannot publish document %s: the content is empty", dataID)
+		return textEmptyContent.NewError(dataID)
 	}
 	sum := comparisonFor(old)
 	if n.embedded.isDetected.Load() {
@@ -144,7 +145,7 @@ func (n *Nacos) swap(ctx context.Context, dataID, content, old string) (err erro
 // document: reads may lag behind, and a cluster under load can reject a correct comparison.
 func (n *Nacos) confirmPublish(ctx context.Context, dataID, content, old string, cause error) error {
 	if configclient.IsUnstorable(cause) || lacksRights(cause) || refusal.ClassOf(cause) == refusal.Temporary {
-		return fmt.Errorf("publish document %s: %w", dataID, explainFailedWrite(cause))
+		return textPublishFailed.NewError(dataID, explainFailedWrite(cause))
 	}
 	var now string
 	var err error
@@ -155,7 +156,7 @@ func (n *Nacos) confirmPublish(ctx context.Context, dataID, content, old string,
 	}
 	switch {
 	case err != nil:
-		return fmt.Errorf("publish document %s: %w: %w", dataID, ErrUncertain, cause)
+		return textPublishUncertain.NewError(dataID, ErrUncertain, cause)
 	case now == content:
 		return nil
 	case now != old:
@@ -164,11 +165,11 @@ func (n *Nacos) confirmPublish(ctx context.Context, dataID, content, old string,
 		if n.put(ctx, dataID, content, checksumOf(content)) == nil {
 			return nil
 		}
-		return fmt.Errorf("publish document %s: %w", dataID, ErrConflict)
+		return textPublishFailed.NewError(dataID, ErrConflict)
 	case isConflict(cause) && n.publishOverDuplicate(ctx, dataID, content, old):
 		return nil
 	}
-	return fmt.Errorf("publish document %s: %w", dataID, explainFailedWrite(cause))
+	return textPublishFailed.NewError(dataID, explainFailedWrite(cause))
 }
 
 // isConflict reports whether the server has rejected the comparison, or two publishers have

@@ -2,7 +2,6 @@ package nacos
 
 import (
 	"context"
-	"fmt"
 	"hash/maphash"
 	"strconv"
 	"strings"
@@ -143,7 +142,7 @@ func digestOf(hosts []model.Instance) (sum uint64) {
 }
 
 func (l *reportList) newReadError(err error) error {
-	return &reportread.ServiceError{Service: l.service, Err: fmt.Errorf("nacos: failed to read the agent reports of service %s: %w", l.service, err)}
+	return &reportread.ServiceError{Service: l.service, Err: textServiceReportsUnread.NewError(l.service, err)}
 }
 
 // fetch returns all instances. If their number is unknown, it estimates it from one shard.

@@ -77,7 +77,7 @@ func (n *Nacos) checkBeforePublish(ctx context.Context, dataID, old string) erro
 	n.cfg.Logger.Warn("bluegreen: Nacos ignores compare-and-set, so a change at the same time can be lost; upgrade to Nacos 2.3.2 or later, or use MySQL", "document", dataID)
 	now, err := n.pollDocument(ctx, dataID, func(now string) bool { return now == old })
 	if err == nil && now != old {
-		return fmt.Errorf("publish document %s: %w", dataID, ErrConflict)
+		return textPublishFailed.NewError(dataID, ErrConflict)
 	}
 	return err
 }
@@ -98,13 +98,13 @@ func (n *Nacos) selfTest(ctx context.Context) error {
 		}
 	}
 	if err != nil {
-		return fmt.Errorf("a valid compare-and-set has failed: %w", explainFailedWrite(err))
+		return textCASRefused.NewError(explainFailedWrite(err))
 	}
 	switch err := put(checksumOf("another content")); {
 	case err == nil:
 		return ErrNoCAS
 	case !isRejectedComparison(err):
-		return fmt.Errorf("cannot tell whether the server refuses an outdated compare-and-set: %w", err)
+		return textCASUnknown.NewError(err)
 	}
 	return nil
 }

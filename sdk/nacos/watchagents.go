@@ -3,7 +3,6 @@ package nacos
 import (
 	"context"
 	"errors"
-	"fmt"
 	"reflect"
 	"time"
 
@@ -59,7 +58,7 @@ func (n *Nacos) connectReader(ctx context.Context) (*naming.Client, error) {
 			return r, nil
 		}
 		if errors.Is(err, ErrClosed) || !pause.For(ctx, agentPollInterval) {
-			return nil, fmt.Errorf("nacos: failed to watch agent reports: %w", err)
+			return nil, textWatchFailed.NewError(err)
 		}
 		if isFirst {
 			n.cfg.Logger.Warn("bluegreen: cannot read the process reports", "error", err)

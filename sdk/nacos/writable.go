@@ -3,36 +3,36 @@ package nacos
 import (
 	"context"
 	"errors"
-	"fmt"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/configclient"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/refusal"
 	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-var errCannotWrite = errors.New("Nacos answers but cannot write")
+var errCannotWrite = message.DeclareError("nacos.cannot-write", "Nacos answers but cannot write")
 
 // explainFailedWrite returns the error for a publish after which the server still serves the old document.
 func explainFailedWrite(cause error) error {
 	switch {
 	case configclient.IsUnstorable(cause), lacksRights(cause):
-		return fmt.Errorf("%w: %w", sdk.ErrPermanent, cause)
+		return message.Because.NewError(sdk.ErrPermanent, cause)
 	case refusal.ClassOf(cause) == refusal.Temporary:
 		return cause
 	case configclient.IsForbidden(cause), refusal.CauseOf(cause) == refusal.LoginRejected: // a server that restarts may not know its users yet
 		return cause
 	case errors.Is(cause, configclient.ErrReadOnly):
-		return fmt.Errorf("%w: %w", errCannotWrite, cause)
+		return message.Because.NewError(errCannotWrite, cause)
 	case errors.Is(cause, configclient.ErrNoDatabase): // possibly after the commit
-		return uncertainError{fmt.Errorf("%w: %w", errCannotWrite, cause)}
+		return uncertainError{message.Because.NewError(errCannotWrite, cause)}
 	case status.Code(cause) == codes.DeadlineExceeded:
-		return uncertainError{fmt.Errorf("%w in time; check its database: %w", errCannotWrite, cause)}
+		return uncertainError{textSlowWrite.NewError(errCannotWrite, cause)}
 	}
-	return fmt.Errorf("%w: %w", ErrUncertain, cause)
+	return message.Because.NewError(ErrUncertain, cause)
 }
 
 // uncertainError is an [ErrUncertain] with a more helpful text.

@@ -114,7 +114,7 @@ func (r *Registry) readPlaces(reports []sdk.Report, services []string) (map[stri
 		}
 		instances, err := there.read(query, func(s string) bool { return query.services[s] })
 		if err != nil {
-			failures[at] = fmt.Errorf("namespace %s, group %s: %w", at.namespace, at.group, err)
+			failures[at] = textInNamespace.NewError(at.namespace, at.group, err)
 		}
 		for service, list := range instances {
 			found[service] = append(found[service], list...)
@@ -135,13 +135,13 @@ func (r *Registry) readPlaces(reports []sdk.Report, services []string) (map[stri
 func (r *Registry) read(query *recordQuery, isWanted func(service string) bool) (map[string][]status.Instance, error) {
 	proxy, end, err := r.Open()
 	if err != nil {
-		return nil, fmt.Errorf("failed to connect to the registry: %w", err)
+		return nil, textRegistryUnreachable.NewError(err)
 	}
 	defer end()
 	names := slices.Sorted(maps.Keys(query.names))
 	if query.needsSearch {
 		if names, err = proxy.Services(r.Group); err != nil {
-			return nil, fmt.Errorf("failed to list the services in the registry: %w", err)
+			return nil, textServicesUnlisted.NewError(err)
 		}
 		names = slices.DeleteFunc(names, func(name string) bool { return !query.names[name] && !mayBelongTo(name, isWanted) })
 	}
@@ -149,7 +149,7 @@ func (r *Registry) read(query *recordQuery, isWanted func(service string) bool) 
 	for _, name := range names {
 		list, err := proxy.Instances(r.Group, name)
 		if err != nil {
-			return nil, fmt.Errorf("failed to list the instances of service %s in the registry: %w", name, err)
+			return nil, textInstancesUnlisted.NewError(name, err)
 		}
 		for _, h := range list {
 			if service := (guard.Instance{Metadata: h.Metadata}).Service(name); isWanted(service) && h.Enable {

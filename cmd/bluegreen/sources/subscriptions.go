@@ -3,12 +3,12 @@ package sources
 import (
 	"context"
 	"errors"
-	"fmt"
 	"strings"
 	"sync"
 
 	"github.com/bluegreen-go/bluegreen/internal/control/panel/state"
 	"github.com/bluegreen-go/bluegreen/internal/control/preflight/preview"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/rocketmq/handover"
 	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/mq"
@@ -69,7 +69,7 @@ func listSubscriptions(ctx context.Context, r *sdk.Rules, h *handover.Handover) 
 	for _, ch := range r.Channels() {
 		found, err := h.Status(ctx, handover.Target{Channel: ch.Name})
 		if err != nil {
-			errs = append(errs, fmt.Errorf("channel %s: %w", ch.Name, err))
+			errs = append(errs, message.AboutChannel.NewError(ch.Name, err))
 		}
 		for i := range found {
 			if s := &found[i]; !seen[s.Subscription()] {

@@ -89,7 +89,7 @@ func DescribeAbsentServices(ch *sdk.Channel, reports []sdk.Report) (lines []stri
 	others, absent := CompareServices(ch, reports)
 	var plain []string
 	for _, s := range absent {
-		if meant := value.Meant(s, others...); meant != "" {
+		if meant := value.Meant(s, others...); !meant.IsZero() {
 			lines = append(lines, fmt.Sprintf("no process reports as service %s%s", s, meant))
 		} else {
 			plain = append(plain, s)

@@ -16,6 +16,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/internal/control/outbound"
 	"github.com/bluegreen-go/bluegreen/internal/control/plan"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 )
 
 // receiver is one receiver. Its URL can be a secret, so errors contain only its host.
@@ -40,13 +41,15 @@ func newReceiver(n plan.Notify, lookup func(string) (string, bool)) (*receiver, 
 		return nil, fmt.Errorf("%s: %w", field, err)
 	}
 	if n.URLFromEnv != "" {
-		field = "urlFromEnv: the variable " + n.URLFromEnv
 		if address, _ = lookup(n.URLFromEnv); address == "" {
-			return nil, fmt.Errorf("%s is not set", field)
+			return nil, message.About.NewError("urlFromEnv", textVariableUnset.NewError(n.URLFromEnv))
 		}
 	}
 	u, err := url.Parse(address)
 	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" {
+		if n.URLFromEnv != "" {
+			return nil, message.About.NewError("urlFromEnv", textVariableNotURL.NewError(n.URLFromEnv))
+		}
 		return nil, fmt.Errorf("%s is not an HTTP URL: give the whole URL, beginning with https://", field)
 	}
 	if n.Format == "" {
@@ -56,13 +59,13 @@ func newReceiver(n plan.Notify, lookup func(string) (string, bool)) (*receiver, 
 	for name, variable := range n.HeadersFromEnv {
 		value, ok := lookup(variable)
 		if !ok {
-			return nil, fmt.Errorf("headersFromEnv.%s: the variable %s is not set", name, variable)
+			return nil, message.About.NewError("headersFromEnv."+name, textVariableUnset.NewError(variable))
 		}
 		h.header.Set(name, value)
 	}
 	if n.SecretFromEnv != "" {
 		if h.secret, _ = lookup(n.SecretFromEnv); h.secret == "" {
-			return nil, fmt.Errorf("secretFromEnv: the variable %s is not set", n.SecretFromEnv)
+			return nil, message.About.NewError("secretFromEnv", textVariableUnset.NewError(n.SecretFromEnv))
 		}
 	}
 	return h, nil

@@ -4,13 +4,14 @@ package outbound
 
 import (
 	"errors"
-	"fmt"
 	"io"
 	"maps"
 	"net/http"
 	"net/url"
 	"regexp"
 	"strings"
+
+	"github.com/bluegreen-go/bluegreen/internal/message"
 )
 
 const (
@@ -20,7 +21,7 @@ const (
 )
 
 // ErrNotAnswered means that a redirect or a sign-in page came instead of an answer. A retry does not help.
-var ErrNotAnswered = errors.New("the request has not reached its receiver")
+var ErrNotAnswered = message.DeclareError("query.not-answered", "the request has not reached its receiver")
 
 // Client sends requests. The zero value is ready for use, and it may be used concurrently.
 type Client struct {
@@ -64,9 +65,9 @@ func (c Client) Do(req *http.Request) (Response, error) {
 	r.Body, r.ReadErr = io.ReadAll(io.LimitReader(resp.Body, c.MaxBytes))
 	switch {
 	case r.Code/100 == 3:
-		return r, fmt.Errorf("%w: status %d redirects it, possibly to a sign-in page; use the final URL, with valid credentials", ErrNotAnswered, r.Code)
+		return r, textRedirect.NewError(ErrNotAnswered, r.Code)
 	case r.IsSuccess() && strings.Contains(resp.Header.Get("Content-Type"), "html") && signInPattern.Match(r.Body):
-		return r, fmt.Errorf("%w: the response is a sign-in page; check the credentials", ErrNotAnswered)
+		return r, textSignIn.NewError(ErrNotAnswered)
 	}
 	text := hideSecrets(string(r.Body[:min(len(r.Body), defaultMaxBytes)]), req, c.Secret)
 	if text = strings.Join(strings.Fields(text), " "); len(text) > maxSummaryBytes {

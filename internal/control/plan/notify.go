@@ -95,7 +95,9 @@ func (n *Notify) validate(v *validationErrors, field string) {
 		// The error omits the value, which may be the secret URL.
 		v.require(variableNamePattern.MatchString(n.URLFromEnv), field+".urlFromEnv", textWantURLVariable)
 	}
-	v.require(n.Format == "" || slices.Contains(Formats, n.Format), field+".format", textCause, value.Unknown(string(n.Format), "is not a format", toStrings(Formats)...))
+	formats, last := toStrings(Formats), len(Formats)-1
+	v.require(n.Format == "" || slices.Contains(Formats, n.Format), field+".format", textNotFormat,
+		value.Shorten(string(n.Format)), strings.Join(formats[:last], ", "), formats[last], value.Meant(string(n.Format), formats...))
 	v.require(slices.Contains([]string{"", "en", "zh"}, n.Language), field+".language", textUnknownLanguage, n.Language)
 	v.require(n.SecretFromEnv == "" || n.Format != WeCom && n.Format != Slack, field+".secretFromEnv", textNoSignatures, n.Format)
 	v.require(n.Panel == "" || isReceiverURL(n.Panel) && len(n.Panel) <= maxPanelURLLength && !strings.ContainsAny(n.Panel, " <>?#@"), field+".panel", textBadPanelURL, n.Panel, maxPanelURLLength)

@@ -1,11 +1,11 @@
 package plan
 
 import (
-	"fmt"
 	"time"
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -26,7 +26,7 @@ func Parse(text string) (*Plan, error) {
 func readGiven(text string) (*Plan, error) {
 	p := &Plan{givenText: text}
 	if err := sdk.ReadStrict(text, (*givenPlan)(p)); err != nil {
-		return nil, fmt.Errorf("plan: %w", err)
+		return nil, message.AboutPlan.NewError(err)
 	}
 	return p, nil
 }

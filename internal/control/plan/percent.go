@@ -44,7 +44,7 @@ func (p *Percent) UnmarshalText(text []byte) error {
 		return err
 	}
 	if !(f >= 0 && f <= 100) || math.Abs(f*unitsPerPercent-exact) > 1e-6 {
-		return &value.Error{Value: string(text), Cause: "is not a percentage", Want: "0 to 100, with two decimals at most"}
+		return textNotHundredths.NewError(value.Shorten(string(text)))
 	}
 	*p = Percent(exact)
 	return nil
@@ -70,10 +70,7 @@ func (p *Percents) UnmarshalText(text []byte) error {
 	for _, item := range value.List(written) {
 		var one Percent
 		if one.UnmarshalText([]byte(item)) != nil {
-			return &value.Error{
-				Value: written, Cause: "is not a list of steps", Want: "a list such as [5, 50], doubling or fifths",
-				Nearest: value.Nearest(written, "doubling", "fifths"),
-			}
+			return textNotSteps.NewError(value.Shorten(written), value.Meant(written, "doubling", "fifths"))
 		}
 		row = append(row, one)
 	}

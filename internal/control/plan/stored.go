@@ -8,6 +8,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/bluegreen-go/bluegreen/internal/input/fields"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -30,7 +31,7 @@ func (p *Plan) Supplement() Supplement {
 func ParseStored(text, stage string, s Supplement) (*Plan, error) {
 	whole := &Plan{}
 	if err := sdk.ReadStrict(text, whole); err != nil {
-		return nil, fmt.Errorf("plan: %w", err)
+		return nil, message.AboutPlan.NewError(err)
 	}
 	p, err := whole.selectStage(stage)
 	if err != nil {

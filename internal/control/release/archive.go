@@ -61,7 +61,7 @@ func archiveSlotDataID(channel string, slot int) string {
 func parseArchiveList(channel, text string) (archiveList, error) {
 	l := archiveList{APIVersion: sdk.APIVersion, Channel: channel}
 	if err := yaml.Unmarshal([]byte(text), &l); err != nil {
-		return l, fmt.Errorf("document %s: %w", catalog.Archive+channel, err)
+		return l, message.AboutDocument.NewError(catalog.Archive+channel, err)
 	}
 	for i := range l.Releases {
 		if e := &l.Releases[i]; !e.WhyCodes.IsZero() {
@@ -168,7 +168,7 @@ func (r *Runner) findAttempt(ctx context.Context, channel, name string, began ti
 	case err != nil:
 		return last, err
 	case last == nil && name == "":
-		return nil, fmt.Errorf("channel %s: %w", channel, record.ErrNoRelease)
+		return nil, message.AboutChannel.NewError(channel, record.ErrNoRelease)
 	case last != nil && (name == "" || isWanted(last.Summary())):
 		return last, nil
 	}

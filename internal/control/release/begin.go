@@ -3,7 +3,6 @@ package release
 import (
 	"context"
 	"errors"
-	"fmt"
 	"log/slog"
 	"slices"
 
@@ -40,7 +39,7 @@ func (r *Runner) BeginStage(ctx context.Context, text, stage string) (*record.Re
 func checkNoOtherRelease(b *pendingRelease) error {
 	switch {
 	case b.hasUnfinishedRelease():
-		return fmt.Errorf("channel %s: %w: %s", b.channelDoc.Name, record.ErrRuns, b.previousRelease.Release())
+		return textChannelDetail.NewError(b.channelDoc.Name, record.ErrRuns, b.previousRelease.Release())
 	case b.channelDoc.IsActive():
 		return textFinishManualRelease.NewError(b.channelDoc.Name, record.ErrRuns)
 	}

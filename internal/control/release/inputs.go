@@ -172,7 +172,7 @@ var ErrNoReason = message.Declare("run.reason-required", "an override needs a re
 // the step has no such gate.
 func (r *Runner) Override(ctx context.Context, channel, gate, why string) (*record.Record, error) {
 	if strings.TrimSpace(why) == "" {
-		return nil, fmt.Errorf("gate %s: %w", gate, ErrNoReason)
+		return nil, message.AboutGate.NewError(gate, ErrNoReason)
 	}
 	for {
 		rec, err := r.client().Load(ctx, channel, nil)

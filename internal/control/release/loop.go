@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"sync"
 	"time"
 
@@ -340,12 +339,6 @@ func isAnotherRelease(rec, next *record.Record) bool {
 	return next.Release() != rec.Release() || isLaterAttempt
 }
 
-// replacedError is an [sdk.ErrConflict] without its text, which would suggest a fault.
-type replacedError string
-
-func (e replacedError) Error() string { return string(e) }
-func (replacedError) Unwrap() error   { return sdk.ErrConflict }
-
 // checkNotReplaced returns an error if the next record is that of a release which has replaced rec.
 func checkNotReplaced(rec, next *record.Record) error {
 	if isAnotherRelease(rec, next) && next.Replaces != nil && next.Replaces.Release == rec.Release() {
@@ -353,7 +346,8 @@ func checkNotReplaced(rec, next *record.Record) error {
 		if successor == rec.Release() {
 			successor = "a plan with other versions"
 		}
-		return replacedError(fmt.Sprintf("channel %s: release %s was replaced by %s, so this runner ends", rec.Channel, rec.Release(), successor))
+		// The text of the conflict is omitted, because it would suggest a fault.
+		return message.Error(message.AboutChannel.New(rec.Channel, textRunnerReplaced.New(rec.Release(), successor)), sdk.ErrConflict)
 	}
 	return nil
 }

@@ -112,7 +112,7 @@ func (x *Explainer) Explain(ctx context.Context, q Question) ([]Explanation, err
 	if q.To == "" {
 		ch := rules.Channel(q.Channel)
 		if ch == nil {
-			return nil, fmt.Errorf("channel %s: %w", q.Channel, store.ErrNotFound)
+			return nil, message.AboutChannel.NewError(q.Channel, store.ErrNotFound)
 		}
 		callees = ch.Services
 	}
@@ -233,7 +233,7 @@ func (x *Explainer) explainDecision(e *Explanation, rules *sdk.Rules, report *sd
 	if q.Text != "" {
 		own, hasSeed, has, err := x.Parse(q.Text)
 		if err != nil {
-			return fmt.Errorf("%w: %w", ErrCarried, err)
+			return message.Because.NewError(ErrCarried, err)
 		}
 		if carried = has; hasSeed {
 			seed = own

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
@@ -26,5 +25,5 @@ func ExplainMissing(ctx context.Context, s *store.Store, channel string, err err
 		return textMissingButLost.NewError(missing, lost)
 	}
 	known, _ := s.Channels(ctx) // without the index there is no suggestion
-	return fmt.Errorf("%w%s", missing, cmp.Or(value.Meant(channel, known...), `; "bluegreen channel list" shows all channels`))
+	return textWithHint.NewError(missing, cmp.Or(value.Meant(channel, known...), textListChannels.New()))
 }

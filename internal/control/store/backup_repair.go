@@ -3,7 +3,6 @@ package store
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 
 	"github.com/bluegreen-go/bluegreen/internal/control/fleet"
@@ -32,7 +31,7 @@ func (s *Store) Repair(ctx context.Context, channel string) (Doc, error) {
 	}
 	text, err := s.Documents().Load(ctx, sdk.ChannelDataID(channel))
 	if err != nil {
-		return Doc{}, fmt.Errorf("channel %s: %w", channel, err)
+		return Doc{}, message.AboutChannel.NewError(channel, err)
 	}
 	good, err := lastValidDocument(channel, text, entries)
 	if err != nil {
@@ -86,7 +85,7 @@ func HighestRevision(ctx context.Context, s *Store, channel, text string) (int64
 	}
 	reports, err := s.backend.Agents(ctx)
 	if err != nil {
-		s.settings.Warn(channel, message.Text("agents: "+err.Error()))
+		s.settings.Warn(channel, message.AboutAgents.New(err))
 	}
 	for i := range reports {
 		if c, ok := reports[i].Of(channel); ok {
@@ -136,7 +135,7 @@ func checkNoColorIsTakenOut(s *Store, ch *sdk.Channel, entries []documents.Entry
 func repairIndex(ctx context.Context, s *Store) error {
 	reports, err := s.backend.Agents(ctx)
 	if err != nil {
-		s.settings.Warn("index", message.Text("agents: "+err.Error()))
+		s.settings.Warn("index", message.AboutAgents.New(err))
 	}
 	top := int64(0)
 	for i := range reports {

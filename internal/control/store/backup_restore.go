@@ -96,7 +96,7 @@ func awaitCopies(ctx context.Context, s *Store, backup map[string]string) (recov
 		reports, err := s.backend.Agents(ctx)
 		in := recovery.Input{Backup: backup, Evidence: recovery.CollectEvidence(reports), IsForced: s.settings.Force}
 		if err != nil && !in.IsForced {
-			return in, fmt.Errorf("%w: %w", errNoReports, err)
+			return in, message.Because.NewError(errNoReports, err)
 		}
 		followed := append(slices.Collect(maps.Keys(in.Revisions)), catalog.Index)
 		if in.StoredDocuments, err = loadAll(ctx, s, followed); err != nil {

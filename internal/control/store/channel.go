@@ -2,7 +2,6 @@ package store
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"time"
 
@@ -19,11 +18,11 @@ func (s *Store) Create(ctx context.Context, channel string, services []string) (
 		return Doc{}, err
 	}
 	if _, there := ix.Channels[channel]; there {
-		return Doc{}, fmt.Errorf("channel %s: %w", channel, ErrExists)
+		return Doc{}, message.AboutChannel.NewError(channel, ErrExists)
 	}
 	text, err := s.Documents().Load(ctx, sdk.ChannelDataID(channel))
 	if err != nil {
-		return Doc{}, fmt.Errorf("channel %s: %w", channel, err)
+		return Doc{}, message.AboutChannel.NewError(channel, err)
 	}
 	if err := RefuseLostChannel(ctx, s, channel); err != nil {
 		return Doc{}, err
@@ -103,7 +102,7 @@ func (s *Store) Delete(ctx context.Context, channel string) error {
 		return transition.NewRuleError(transition.RuleStepOrder, doc.Channel, textJavaRulesRemain.NewError(channel))
 	}
 	if err := s.RemoveJavaRules(ctx, doc.Channel); err != nil { // first, so that a repeated call still finds the applications
-		return fmt.Errorf("channel %s: %w", channel, err)
+		return message.AboutChannel.NewError(channel, err)
 	}
 	next := transition.NextRevision(doc.Channel)
 	next.Services, next.Java = nil, nil

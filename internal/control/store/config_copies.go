@@ -3,7 +3,6 @@ package store
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 
 	"github.com/bluegreen-go/bluegreen/internal/control/store/documents"
@@ -85,7 +84,7 @@ func (c Configs) FindObstacle(ctx context.Context, name appconfig.Name, content 
 func (c Configs) Rehearse(ctx context.Context, name appconfig.Name, documentType, content string) error {
 	group, docs, err := c.group(name, documentType)
 	if inspector, ok := group.(appconfig.Inspector); ok {
-		err = docs.Retry(ctx, name.DataID, func() error { return inspector.Rehearse(ctx, name.DataID, content) })
+		err = docs.Retry(ctx, message.Text(name.DataID), func() error { return inspector.Rehearse(ctx, name.DataID, content) })
 	}
 	if err != nil {
 		return textCannotWrite.NewError(name, err)
@@ -101,7 +100,7 @@ func (c Configs) copyName(v appconfig.Version) appconfig.Name {
 func (c Configs) Copy(ctx context.Context, v appconfig.Version) (string, error) {
 	content, err := c.Load(ctx, c.copyName(v))
 	if err == nil && appconfig.Hash(content) != v.Hash {
-		return "", fmt.Errorf("document %s: %w", c.copyName(v), ErrCopyLost)
+		return "", message.AboutDocument.NewError(c.copyName(v), ErrCopyLost)
 	}
 	return content, err
 }

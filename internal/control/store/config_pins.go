@@ -2,9 +2,9 @@ package store
 
 import (
 	"context"
-	"fmt"
 	"slices"
 
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/report/appconfig"
 	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -29,7 +29,7 @@ func (c Configs) editPins(ctx context.Context, change func(*appconfig.Pins)) err
 		}
 		pins, err := appconfig.ParsePins(text)
 		if err != nil {
-			return "", fmt.Errorf("document %s: %w", dataID, err)
+			return "", message.AboutDocument.NewError(dataID, err)
 		}
 		if !doc.IsActive() || !pins.AppliesTo(doc.Release.ID) || pins.Colors == nil {
 			pins.Releases, pins.Colors = nil, map[string]appconfig.ColorPins{}

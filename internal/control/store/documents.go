@@ -34,7 +34,7 @@ func (s *Store) Edit(ctx context.Context, dataID string, edit func(text string) 
 func (s *Store) Documents() documents.Client {
 	return documents.Client{
 		Backend: s.backend, State: &s.state.documents, RetryTimeout: s.settings.RetryTimeout,
-		Warn: func(text string) { s.settings.Warn("", message.Text(text)) },
+		Warn: func(text message.Message) { s.settings.Warn("", text) },
 	}
 }
 

@@ -2,11 +2,11 @@ package store
 
 import (
 	"context"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
 
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -38,7 +38,7 @@ func (s *Store) Lanes(ctx context.Context) ([]LaneView, error) {
 	}
 	agents, err := s.backend.Agents(ctx)
 	if err != nil {
-		return nil, fmt.Errorf("agents: %w", err)
+		return nil, message.AboutAgents.NewError(err)
 	}
 	return buildViews(ix, agents), nil
 }

@@ -26,7 +26,7 @@ var (
 // [Store.KnownServices]: they are new or misspelled. For invalid fields, the error wraps an
 // [sdk.FieldError].
 func (s *Store) SetLane(ctx context.Context, name string, l sdk.Lane) (unknown []string, err error) {
-	if why := condition.Never(l.When); why != "" {
+	if why := condition.Never(l.When); !why.IsZero() {
 		return nil, fmt.Errorf("lane %s: %w", name, &sdk.FieldError{Field: "when", Err: fmt.Errorf("%w: the conditions can never match: %s", sdk.ErrInvalidDocument, why)})
 	}
 	for _, list := range sdk.ListsOf(l.When) {

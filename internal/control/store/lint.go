@@ -12,6 +12,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/fleet/reporting"
 	"github.com/bluegreen-go/bluegreen/internal/control/preflight"
 	"github.com/bluegreen-go/bluegreen/internal/control/store/documents"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -89,7 +90,7 @@ func readEverything(ctx context.Context, s *Store) (*preflight.Snapshot, error) 
 	all.Lost, _ = FindAllLostDocuments(ctx, s, all.Reports) // the next reads report the error
 	text, err := s.Documents().Load(ctx, catalog.Index)
 	if err != nil {
-		return nil, fmt.Errorf("index: %w", err)
+		return nil, message.AboutIndex.NewError(err)
 	}
 	all.IndexText = &text
 	if ix, err := sdk.ParseIndexStrict(text); err == nil {

@@ -15,7 +15,7 @@ import (
 )
 
 // ErrNoList means that a list does not exist.
-var ErrNoList = errors.New("no such list")
+var ErrNoList = message.DeclareError("rules.list-missing", "no such list")
 
 // ErrListInUse means that rules still name a list.
 var ErrListInUse = errors.New("the list is in use")
@@ -27,11 +27,11 @@ func (s *Store) List(ctx context.Context, name string) (*condition.List, error) 
 		err = ErrNoList
 	}
 	if err != nil {
-		return nil, fmt.Errorf("list %s: %w", name, err)
+		return nil, message.AboutList.NewError(name, err)
 	}
 	l, err := condition.ParseList(text)
 	if err != nil {
-		return nil, fmt.Errorf("list %s: %w", name, err)
+		return nil, message.AboutList.NewError(name, err)
 	}
 	return l, nil
 }
@@ -42,7 +42,7 @@ func (s *Store) PutList(ctx context.Context, l *condition.List) (condition.Heade
 	id := sdk.ListDataID(l.Name)
 	old, err := s.Documents().Load(ctx, id)
 	if err != nil {
-		return l.Header, fmt.Errorf("list %s: %w", l.Name, err)
+		return l.Header, message.AboutList.NewError(l.Name, err)
 	}
 	ix, err := s.Index(ctx)
 	if err != nil {
@@ -55,7 +55,7 @@ func (s *Store) PutList(ctx context.Context, l *condition.List) (condition.Heade
 	}
 	text, err := next.Document()
 	if err != nil {
-		return l.Header, fmt.Errorf("list %s: %w", l.Name, err)
+		return l.Header, message.AboutList.NewError(l.Name, err)
 	}
 	if err := s.Documents().Replace(ctx, id, text, old); err != nil {
 		return l.Header, fmt.Errorf("list %s: failed to publish revision %d: %w", l.Name, next.Revision, err)
@@ -92,7 +92,7 @@ func (s *Store) DeleteList(ctx context.Context, name string) error {
 		err = ErrNoList
 	}
 	if err != nil {
-		return fmt.Errorf("list %s: %w", name, err)
+		return message.AboutList.NewError(name, err)
 	}
 	// The index comes first: a list that only the index has counts as lost.
 	_, err = s.Documents().UpdateIndex(ctx, 0, func(ix *sdk.Index) (bool, error) {
@@ -131,7 +131,7 @@ func (s *Store) CheckLists(ctx context.Context, ch *sdk.Channel) error {
 		l, err := s.List(ctx, name)
 		lists[name] = l
 		if err == nil && !l.Expires.IsZero() && !time.Now().Before(l.Expires) {
-			err = fmt.Errorf("list %s (owner %s) expired at %s", name, l.Owner, message.Stamp(l.Expires))
+			err = textListExpired.NewError(name, l.Owner, message.Stamp(l.Expires))
 		}
 		errs = append(errs, err)
 	}
@@ -147,7 +147,7 @@ func checkRingOverlap(rings []sdk.Ring, lists map[string]*condition.List) (errs 
 		check := func(id string) bool {
 			before := slices.IndexFunc(rings[:i], func(b sdk.Ring) bool { return has(b, id) })
 			if before >= 0 {
-				errs = append(errs, &sdk.FieldError{Field: fmt.Sprintf("rings[%d]", i), Err: fmt.Errorf("%w: tenant %q is already in ring %s; a tenant can be in only one ring", sdk.ErrInvalidDocument, id, rings[before].Name)})
+				errs = append(errs, &sdk.FieldError{Field: fmt.Sprintf("rings[%d]", i), Err: textRingListTenant.NewError(sdk.ErrInvalidDocument, id, rings[before].Name)})
 			}
 			return before < 0
 		}

@@ -112,7 +112,7 @@ func (op *operation) refreshInventory(ctx context.Context) []fleet.Blocker {
 // SaveRoster stores the roster. An error must stop only the start of a release and
 // Store.DeclareDead; other operations call TrySaveRoster.
 func (op *operation) SaveRoster(ctx context.Context, now bool) error {
-	return op.Roster.Save(ctx, op.Storage.Documents(), op.Doc.Channel, now, func(text string) { op.Warn(message.Text(text)) })
+	return op.Roster.Save(ctx, op.Storage.Documents(), op.Doc.Channel, now, op.Warn)
 }
 
 // TrySaveRoster stores the roster like SaveRoster, but emits an event instead of returning an

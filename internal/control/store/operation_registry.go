@@ -2,10 +2,10 @@ package store
 
 import (
 	"context"
-	"fmt"
 	"net"
 
 	"github.com/bluegreen-go/bluegreen/internal/control/fleet/roster"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -16,7 +16,7 @@ func (op *operation) ReadRegistry(ctx context.Context) error {
 	}
 	all, err := op.Storage.RegisteredInstances(ctx, op.Doc.Services)
 	if err != nil {
-		return fmt.Errorf("channel %s: %w", op.Doc.Name, err)
+		return message.AboutChannel.NewError(op.Doc.Name, err)
 	}
 	var hosts map[string]int
 	op.ListedAddresses, hosts = SummarizeInstances(all)

@@ -3,11 +3,11 @@ package store
 import (
 	"context"
 	"errors"
-	"fmt"
 	"strings"
 
 	"github.com/bluegreen-go/bluegreen/internal/control/store/documents"
 	"github.com/bluegreen-go/bluegreen/internal/control/store/transition"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/message/phrase"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -27,7 +27,7 @@ func (s *Store) PublishAndArchive(ctx context.Context, ch *sdk.Channel, old, not
 	}
 	text, err := ch.Document()
 	if err != nil {
-		return Doc{}, fmt.Errorf("channel %s: %w", ch.Name, err)
+		return Doc{}, message.AboutChannel.NewError(ch.Name, err)
 	}
 	if _, err := sdk.ParseChannelStrict(text); err != nil {
 		return Doc{}, transition.NewRuleError(transition.RuleS1, ch, err)

@@ -2,7 +2,6 @@ package store
 
 import (
 	"context"
-	"fmt"
 	"maps"
 	"slices"
 	"time"
@@ -20,17 +19,17 @@ import (
 func (s *Store) Document(ctx context.Context, channel string) (Doc, error) {
 	text, err := s.Documents().Load(ctx, sdk.ChannelDataID(channel))
 	if err != nil {
-		return Doc{}, fmt.Errorf("channel %s: %w", channel, err)
+		return Doc{}, message.AboutChannel.NewError(channel, err)
 	}
 	if text == "" {
-		return Doc{}, fmt.Errorf("channel %s: %w", channel, ErrNotFound)
+		return Doc{}, message.AboutChannel.NewError(channel, ErrNotFound)
 	}
 	ch, err := s.parseChannel(channel, text)
 	if err != nil {
-		return Doc{}, fmt.Errorf("channel %s: %w", channel, err)
+		return Doc{}, message.AboutChannel.NewError(channel, err)
 	}
 	if ch.Name != channel {
-		return Doc{}, fmt.Errorf("channel %s: %w: %q", channel, sdk.ErrWrongName, ch.Name)
+		return Doc{}, textOtherChannel.NewError(channel, sdk.ErrWrongName, ch.Name)
 	}
 	return Doc{Channel: ch, Text: text, Hash: sdk.DocumentHash(text)}, nil
 }
@@ -39,7 +38,7 @@ func (s *Store) Document(ctx context.Context, channel string) (Doc, error) {
 func (s *Store) Index(ctx context.Context) (*sdk.Index, error) {
 	text, err := s.Documents().Load(ctx, catalog.Index)
 	if err != nil {
-		return nil, fmt.Errorf("index: %w", err)
+		return nil, message.AboutIndex.NewError(err)
 	}
 	return documents.ParseIndex(text)
 }

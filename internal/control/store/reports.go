@@ -63,7 +63,7 @@ func (s *Store) RegisteredInstances(ctx context.Context, services []string) (all
 	if s.settings.ListInstances == nil {
 		return nil, nil
 	}
-	err = s.Documents().Retry(ctx, "the registry", func() (err error) {
+	err = s.Documents().Retry(ctx, textTheRegistry.New(), func() (err error) {
 		all, err = s.settings.ListInstances(ctx, services)
 		return err
 	})

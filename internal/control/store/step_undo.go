@@ -7,6 +7,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/internal/control/store/documents"
 	"github.com/bluegreen-go/bluegreen/internal/control/store/transition"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -60,12 +61,11 @@ func documentForUndo(ctx context.Context, s *Store, doc Doc, revision int64) (ne
 	return next, was.Revision, err
 }
 
-// missingRevisionError means that the history lacks a revision. It wraps [ErrNotFound], but
+// newMissingRevisionError returns the error for a revision that the history lacks. It wraps [ErrNotFound], but
 // omits its text, because the channel exists.
-type missingRevisionError string
-
-func (e missingRevisionError) Error() string { return string(e) }
-func (missingRevisionError) Unwrap() error   { return ErrNotFound }
+func newMissingRevisionError(channel string, why message.Message) error {
+	return message.Error(message.AboutChannel.New(channel, why), ErrNotFound)
+}
 
 // findEarlierDocument returns a document of the history. Revision 0 stands for the last one with
 // different rules.
@@ -86,9 +86,9 @@ func findEarlierDocument(doc Doc, entries []documents.Entry, revision int64) (*s
 		}
 	}
 	if revision == 0 {
-		return nil, missingRevisionError(fmt.Sprintf("channel %s: nothing to undo: all revisions in the history have the same rules", doc.Name))
+		return nil, newMissingRevisionError(doc.Name, textNothingToUndo.New())
 	}
-	return nil, missingRevisionError(fmt.Sprintf("channel %s: revision %d is not in the history, which keeps only the last %d revisions", doc.Name, revision, documents.MaxHistoryEntries))
+	return nil, newMissingRevisionError(doc.Name, textNotInHistory.New(revision, documents.MaxHistoryEntries))
 }
 
 // changesOnlyShares reports whether the change needs no wait before the publish: no stage changes, and

@@ -129,7 +129,7 @@ func (k *Evaluator) checkScore(ctx context.Context, sender outbound.Client, scor
 func (k *Evaluator) evaluateReports(ctx context.Context, channel string, evaluate func([]sdk.Report) Answer) Answer {
 	reports, err := k.Reports(ctx, channel)
 	if err != nil {
-		return incompleteDataAnswer(fmt.Errorf("agents: %w", err))
+		return incompleteDataAnswer(message.AboutAgents.NewError(err))
 	}
 	return evaluate(reports)
 }
@@ -271,8 +271,8 @@ func answerForQueryError(err error) Answer {
 }
 
 var (
-	errNonNumericResult = errors.New("the query must return a scalar or an instant vector")
-	errPartialResult    = errors.New("the server warns that the query result may be incomplete")
+	errNonNumericResult = message.DeclareError("obstacle.query-not-numeric", "the query must return a scalar or an instant vector")
+	errPartialResult    = message.DeclareError("obstacle.query-partial", "the server warns that the query result may be incomplete")
 )
 
 // queryResultValues returns the results of a query as numbers.

@@ -2,7 +2,6 @@ package verdict
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"time"
 
@@ -56,7 +55,7 @@ func (m *Monitor) Check(ctx context.Context, settings *plan.Health, s Subject, r
 	case h != nil && h.State == Worse:
 		a = newAnswer(Fails, h.Message())
 	case unreadable != nil:
-		return checkErrorAnswer(fmt.Errorf("agents: %w", unreadable))
+		return checkErrorAnswer(message.AboutAgents.NewError(unreadable))
 	case h == nil:
 		return newAnswer(Passes, textNoTraffic.New(message.Color(s.Color)))
 	case s.Need == Final && (!hasFreshReport(&t) || m.hasReconnectingProcess(s.Color)):

@@ -13,13 +13,14 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/plan"
 	"github.com/bluegreen-go/bluegreen/internal/control/verdict/promquery"
 	"github.com/bluegreen-go/bluegreen/internal/input/value"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 )
 
 // CheckVariables returns an error if this process lacks a variable of [plan.Gate.HeadersFromEnv].
 func CheckVariables(gates []plan.Gate) error {
 	for i := range gates {
 		if _, err := readVariables(&gates[i]); err != nil {
-			return fmt.Errorf("gate %s: %w", gates[i].Name, err)
+			return message.AboutGate.NewError(gates[i].Name, err)
 		}
 	}
 	return nil
@@ -36,7 +37,7 @@ func readVariables(g *plan.Gate) (http.Header, error) {
 	for _, name := range slices.Sorted(maps.Keys(g.HeadersFromEnv)) {
 		text := value.Getenv(g.HeadersFromEnv[name])
 		if text == "" {
-			return nil, fmt.Errorf("headersFromEnv.%s: the variable %s is not set; set it for the process that runs the release", name, g.HeadersFromEnv[name])
+			return nil, textGateVariableUnset.NewError(name, g.HeadersFromEnv[name])
 		}
 		header.Set(name, text)
 	}
@@ -77,7 +78,7 @@ func newPrometheusClient(sender outbound.Client, address string) (promquery.Clie
 		return resp.Code, resp.Body, nil
 	})
 	if err != nil {
-		return client, fmt.Errorf("invalid address of Prometheus: %w", outbound.WithoutURL(err))
+		return client, textPrometheusAddress.NewError(outbound.WithoutURL(err))
 	}
 	return client, nil
 }

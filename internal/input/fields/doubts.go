@@ -1,7 +1,6 @@
 package fields
 
 import (
-	"fmt"
 	"regexp"
 	"strings"
 
@@ -10,22 +9,6 @@ import (
 
 // maxWarnings is the maximum number of doubts that are reported for one document.
 const maxWarnings = 5
-
-// The values of [Doubt.Format]. The panel translates them, so their arguments keep their order.
-const (
-	EmptyListItem  = "an empty list item is ignored: add a value or remove the item"
-	FullWidthComma = "%q is read as one value because the comma is full-width; for %d values write %s, or quote the value"
-	FullWidthName  = "%q has full-width letters or digits: use ASCII characters, or quote the value"
-)
-
-// Doubt is the error in each result of [Doubts].
-type Doubt struct {
-	Format string
-	Args   []any
-}
-
-// Error returns the formatted text.
-func (d *Doubt) Error() string { return fmt.Sprintf(d.Format, d.Args...) }
 
 // Doubts returns parts of a document that are valid but probably a mistake. They are not errors,
 // because stored plans may contain them.
@@ -55,12 +38,12 @@ func detectLikelyMistake(n *yaml.Node, isListItem bool) error {
 	switch {
 	case n.Kind != yaml.ScalarNode || n.Style != 0:
 	case isListItem && n.ShortTag() == "!!null":
-		return &Doubt{Format: EmptyListItem}
+		return textEmptyItem.NewError()
 	case isListItem && strings.ContainsAny(n.Value, "，、"):
 		parts := strings.FieldsFunc(n.Value, func(r rune) bool { return r == '，' || r == '、' })
-		return &Doubt{FullWidthComma, []any{n.Value, len(parts), strings.Join(parts, ", ")}}
+		return textFullWidthComma.NewError(n.Value, len(parts), strings.Join(parts, ", "))
 	case fullWidthNamePattern.MatchString(n.Value):
-		return &Doubt{FullWidthName, []any{n.Value}}
+		return textFullWidthName.NewError(n.Value)
 	}
 	return nil
 }

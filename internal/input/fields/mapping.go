@@ -1,8 +1,6 @@
 package fields
 
 import (
-	"errors"
-	"fmt"
 	"reflect"
 	"slices"
 	"strings"
@@ -10,6 +8,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/bluegreen-go/bluegreen/internal/input/value"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 )
 
 // tagComplete is the input tag of a mapping that must contain all of its keys.
@@ -18,7 +17,7 @@ const tagComplete = "complete"
 // tagExplicit is the input tag of a mapping whose absence means something else than an empty mapping.
 const tagExplicit = "explicit"
 
-var errEmptyMapping = errors.New("has no entry: add one, or write {} if that is intended")
+var errEmptyMapping = message.DeclareError("document.no-entry", "has no entry: add one, or write {} if that is intended")
 
 // checkStruct checks a mapping with the fields of a struct as keys.
 func (w *validator) checkStruct(n *yaml.Node, t reflect.Type, at fieldPosition) {
@@ -31,7 +30,7 @@ func (w *validator) checkStruct(n *yaml.Node, t reflect.Type, at fieldPosition) 
 		return
 	}
 	if n.Kind != yaml.MappingNode {
-		w.addProblem(n, at, newWrongKindError(n, "a mapping with "+value.Or(names...)))
+		w.addProblem(n, at, newWrongKindError(n, withAlternatives(textWantField, textWantFields, names)))
 		return
 	}
 	if !w.checkUniqueKeys(n, at) {
@@ -64,7 +63,7 @@ func (w *validator) checkStruct(n *yaml.Node, t reflect.Type, at fieldPosition) 
 		case strange >= 0:
 			w.addProblem(n.Content[strange], at.withField(n.Content[strange].Value, ""), newUnknownFieldError(n, strange, names))
 		default:
-			w.addProblem(n, at, fmt.Errorf("%s is missing: want both %s", name, strings.Join(names, " and ")))
+			w.addProblem(n, at, textHalfPair.NewError(name, strings.Join(names[:len(names)-1], " and "), names[len(names)-1]))
 		}
 	}
 }
@@ -73,9 +72,6 @@ func (w *validator) checkStruct(n *yaml.Node, t reflect.Type, at fieldPosition) 
 func isMergeList(n *yaml.Node) bool {
 	return len(n.Content) > 0 && !slices.ContainsFunc(n.Content, func(item *yaml.Node) bool { return item.Kind != yaml.AliasNode })
 }
-
-// errUnknownField begins the error for a field that the Go type does not have.
-var errUnknownField = errors.New("unknown field")
 
 // newUnknownFieldError returns the error for the key at index i, which is not a field. If possible, it names
 // the probable mistake.
@@ -90,10 +86,19 @@ func newUnknownFieldError(n *yaml.Node, i int, names []string) error {
 			item = item.Content[0]
 		}
 		if item.Kind == yaml.ScalarNode {
-			return fmt.Errorf("%w: write a list in brackets: %s: [%s, %s]", errUnknownField, n.Content[i-2].Value, item.Value, key.Value)
+			return textListWithoutBrackets.NewError(n.Content[i-2].Value, item.Value, key.Value)
 		}
 	}
-	return fmt.Errorf("%w: want %s%s", errUnknownField, value.Or(names...), value.Meant(key.Value, names...))
+	want := withAlternatives(textUnknownOnlyField, textUnknownField, names)
+	return message.Error(message.Concat(want, value.Meant(key.Value, names...)), nil)
+}
+
+// withAlternatives returns a message that lists names. The format several takes the last name separately.
+func withAlternatives(one, several message.Format, names []string) message.Message {
+	if n := len(names); n > 1 {
+		return several.New(strings.Join(names[:n-1], ", "), names[n-1])
+	}
+	return one.New(strings.Join(names, ""))
 }
 
 // lacksSpaceAfterColon reports whether the space between a key and its value is missing, as in {blue: 1,
@@ -112,18 +117,18 @@ func isKeyWithoutValue(n *yaml.Node, i int) bool {
 
 func newMissingSpaceError(key string) error {
 	name, after, _ := strings.Cut(key, ":")
-	return fmt.Errorf("a space is missing after the colon: write %s: %s", name, after)
+	return textNoSpace.NewError(name, after)
 }
 
 // newWrongKindError returns the error for a node of the wrong kind.
-func newWrongKindError(n *yaml.Node, want string) error {
+func newWrongKindError(n *yaml.Node, want message.Message) error {
 	switch n.Kind {
 	case yaml.MappingNode:
-		return errors.New("got a mapping, want " + want)
+		return textGotMapping.NewError(want)
 	case yaml.SequenceNode:
-		return errors.New("got a list, want " + want)
+		return textGotList.NewError(want)
 	}
-	return &value.Error{Value: n.Value, Cause: "has the wrong type", Want: want}
+	return textWrongType.NewError(value.Shorten(n.Value), want)
 }
 
 // suggestListSyntax returns the list that a scalar was probably meant to be.

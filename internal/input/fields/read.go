@@ -21,6 +21,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/bluegreen-go/bluegreen/internal/input/value"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 )
 
 // Mode defines how strictly a document is read.
@@ -41,13 +42,16 @@ type Problem struct {
 }
 
 // Error returns the message with line and field.
-func (p *Problem) Error() string {
-	text := p.Err.Error()
+func (p *Problem) Error() string { return p.Message().String() }
+
+// Message returns the text of the error in the form that the panel translates.
+func (p *Problem) Message() message.Message {
+	text := message.OfError(p.Err)
 	if p.Field != "" {
-		text = p.Field + ": " + text
+		text = message.About.New(p.Field, text)
 	}
 	if p.Line > 0 {
-		text = fmt.Sprintf("line %d: %s", p.Line, text)
+		text = message.AboutLine.New(p.Line, text)
 	}
 	return text
 }
@@ -58,9 +62,9 @@ func (p *Problem) Unwrap() error { return p.Err }
 // maxProblems is the maximum number of problems that are reported for one document.
 const maxProblems = 10
 
-var errNoValue = errors.New("missing value: write each entry as KEY: VALUE, and do not use commas inside numbers")
+var errNoValue = message.DeclareError("document.no-value", "missing value: write each entry as KEY: VALUE, and do not use commas inside numbers")
 
-var errMultipleDocuments = errors.New("found more than one YAML document: remove the --- separator")
+var errMultipleDocuments = message.DeclareError("document.several", "found more than one YAML document: remove the --- separator")
 
 // Read decodes a document into a pointer and returns its tree. If the text is not exactly one
 // YAML document, Read returns no tree and one problem.
@@ -95,7 +99,7 @@ const (
 // than [MaxSize] before it parses it.
 func ParseTree(text string) (root *yaml.Node, problem *Problem) {
 	if len(text) > MaxSize {
-		return nil, &Problem{Err: fmt.Errorf("document size %s exceeds the limit of %s", value.Size(int64(len(text))), value.Size(MaxSize))}
+		return nil, &Problem{Err: textDocumentTooLarge.NewError(value.Size(int64(len(text))), value.Size(MaxSize))}
 	}
 	defer func() {
 		if p := recover(); p != nil { // unusual input can make the YAML reader panic
@@ -114,7 +118,7 @@ func ParseTree(text string) (root *yaml.Node, problem *Problem) {
 		return nil, explainSyntaxError(text, err)
 	}
 	if deep := findTooDeepNode(root, maxDepth+1); deep != nil {
-		return nil, &Problem{Line: deep.Line, Err: fmt.Errorf("nesting exceeds the limit of %d levels", maxDepth)}
+		return nil, &Problem{Line: deep.Line, Err: textTooDeep.NewError(maxDepth)}
 	}
 	return root, nil
 }
@@ -168,7 +172,7 @@ func (w *validator) addProblem(n *yaml.Node, at fieldPosition, err error) {
 	case len(w.problems) < maxProblems:
 		w.problems = append(w.problems, &Problem{Line: n.Line, Field: at.path, Err: err})
 	case len(w.problems) == maxProblems:
-		w.problems = append(w.problems, &Problem{Err: errors.New("too many errors")})
+		w.problems = append(w.problems, &Problem{Err: textTooManyErrors.NewError()})
 	}
 }
 
@@ -241,7 +245,7 @@ func (w *validator) checkList(n *yaml.Node, t reflect.Type, at fieldPosition) {
 		*n = yaml.Node{Kind: yaml.SequenceNode, Tag: "!!seq", Line: n.Line, Column: n.Column, Anchor: n.Anchor, Content: []*yaml.Node{&item}}
 	}
 	if n.Kind != yaml.SequenceNode {
-		w.addProblem(n, at, newWrongKindError(n, "a list, such as "+suggestListSyntax(n)))
+		w.addProblem(n, at, newWrongKindError(n, textWantList.New(suggestListSyntax(n))))
 		return
 	}
 	for i, item := range n.Content {
@@ -252,7 +256,7 @@ func (w *validator) checkList(n *yaml.Node, t reflect.Type, at fieldPosition) {
 // checkMap checks a mapping with arbitrary names as keys.
 func (w *validator) checkMap(n *yaml.Node, t reflect.Type, at fieldPosition) {
 	if n.Kind != yaml.MappingNode {
-		w.addProblem(n, at, newWrongKindError(n, "a mapping, such as {name: value}"))
+		w.addProblem(n, at, newWrongKindError(n, textWantMapping.New()))
 		return
 	}
 	if !w.checkUniqueKeys(n, at) {
@@ -282,7 +286,7 @@ func (w *validator) checkUniqueKeys(n *yaml.Node, at fieldPosition) bool {
 	for i := 0; i+1 < len(n.Content); i += 2 {
 		key := n.Content[i]
 		if first, twice := lines[key.Value]; twice && key.Kind == yaml.ScalarNode && !isMergeKey(key) {
-			w.addProblem(key, at.withField(key.Value, ""), fmt.Errorf("duplicate key, first defined on line %d", first))
+			w.addProblem(key, at.withField(key.Value, ""), textDuplicateKey.NewError(first))
 			return false
 		}
 		lines[key.Value] = key.Line

@@ -1,7 +1,6 @@
 package fields
 
 import (
-	"fmt"
 	"math"
 	"reflect"
 	"strconv"
@@ -24,11 +23,11 @@ func (w *validator) checkScalar(n *yaml.Node, t reflect.Type, at fieldPosition) 
 		return
 	}
 	if n.Kind != yaml.ScalarNode {
-		w.addProblem(n, at, newWrongKindError(n, "a single value"))
+		w.addProblem(n, at, newWrongKindError(n, textWantScalar.New()))
 		return
 	}
 	if n.ShortTag() == "!!binary" {
-		w.addProblem(n, at, &value.Error{Value: n.Value, Cause: "is binary", Want: "text"})
+		w.addProblem(n, at, textBinary.NewError(value.Shorten(n.Value)))
 		return
 	}
 	if w.mode.Typed && (t.Kind() != reflect.String || at.inputTag == "name" || shapeOf(t).decodesText) {
@@ -68,7 +67,7 @@ func (w *validator) checkDuration(n *yaml.Node) error {
 	if err != nil || n.ShortTag() != "!!str" {
 		d, err = value.Duration(n.Value)
 		if err == nil && !w.mode.Typed {
-			err = &value.Error{Value: n.Value, Cause: "is not in the canonical duration format", Want: strconv.Quote(d.String())}
+			err = textOtherDurationForm.NewError(value.Shorten(n.Value), d.String())
 		}
 	}
 	if err == nil {
@@ -87,7 +86,7 @@ func (w *validator) checkDurationOrAuto(n *yaml.Node) error {
 	}
 	err := w.checkDuration(n)
 	if err != nil && !strings.ContainsAny(n.Value, "0123456789") {
-		return &value.Error{Value: n.Value, Cause: "is not a duration", Want: "auto, or a duration such as 30s or 5m", Nearest: value.Nearest(n.Value, "auto")}
+		return textNotHold.NewError(value.Shorten(n.Value), value.Meant(n.Value, "auto"))
 	}
 	return err
 }
@@ -101,7 +100,7 @@ func (w *validator) checkTime(n *yaml.Node) error {
 		return err
 	}
 	if _, strict := time.Parse(time.RFC3339Nano, n.Value); strict != nil && !w.mode.Typed {
-		return &value.Error{Value: n.Value, Cause: "is not in the canonical time format", Want: t.Format(time.RFC3339Nano)}
+		return textOtherTimeForm.NewError(value.Shorten(n.Value), t.Format(time.RFC3339Nano))
 	}
 	setScalar(n, "!!timestamp", t.Format(time.RFC3339Nano))
 	return nil
@@ -113,7 +112,7 @@ func (w *validator) checkBool(n *yaml.Node) error {
 		return err
 	}
 	if n.ShortTag() == "!!str" && n.Style != 0 && !w.mode.Typed {
-		return &value.Error{Value: n.Value, Cause: "is a string", Want: strconv.FormatBool(b) + " without quotes"}
+		return textQuotedValue.NewError(value.Shorten(n.Value), strconv.FormatBool(b))
 	}
 	setScalar(n, "!!bool", strconv.FormatBool(b))
 	return nil
@@ -124,10 +123,10 @@ func (w *validator) checkInteger(n *yaml.Node, t reflect.Type) error {
 	if tag == "!!int" {
 		digits := strings.TrimLeft(n.Value, "+-")
 		if err := n.Decode(&i); err != nil {
-			return &value.Error{Value: n.Value, Cause: "is too large", Want: "a smaller number"}
+			return textTooLarge.NewError(value.Shorten(n.Value))
 		}
 		if decimal, err := strconv.ParseInt(n.Value, 10, 64); len(digits) > 1 && digits[0] == '0' && err == nil && decimal != i {
-			return &value.Error{Value: n.Value, Cause: fmt.Sprintf("has a leading 0, so YAML reads it as octal (%d)", i), Want: strconv.FormatInt(decimal, 10)}
+			return textOctal.NewError(value.Shorten(n.Value), i, decimal)
 		}
 	} else {
 		var err error
@@ -135,12 +134,12 @@ func (w *validator) checkInteger(n *yaml.Node, t reflect.Type) error {
 			return err
 		}
 		if tag == "!!str" && !w.mode.Typed {
-			return &value.Error{Value: n.Value, Cause: "is a string", Want: strconv.FormatInt(i, 10) + " without quotes"}
+			return textQuotedValue.NewError(value.Shorten(n.Value), strconv.FormatInt(i, 10))
 		}
 	}
 	v := reflect.New(t).Elem()
 	if signed := v.CanInt(); signed && v.OverflowInt(i) || !signed && (i < 0 || v.OverflowUint(uint64(i))) {
-		return &value.Error{Value: n.Value, Cause: "is out of range", Want: "a number that fits the field's integer type"}
+		return textOutOfRange.NewError(value.Shorten(n.Value))
 	}
 	setScalar(n, "!!int", strconv.FormatInt(i, 10))
 	return nil
@@ -159,7 +158,7 @@ func (w *validator) checkFloat(n *yaml.Node, at fieldPosition) error {
 		return err
 	}
 	if !w.mode.Typed {
-		return &value.Error{Value: n.Value, Cause: "is a string", Want: strconv.FormatFloat(f, 'f', -1, 64)}
+		return textStringValue.NewError(value.Shorten(n.Value), strconv.FormatFloat(f, 'f', -1, 64))
 	}
 	setScalar(n, "!!float", strconv.FormatFloat(f, 'f', -1, 64))
 	return nil

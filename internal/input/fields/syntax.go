@@ -1,7 +1,6 @@
 package fields
 
 import (
-	"errors"
 	"fmt"
 	"regexp"
 	"strings"
@@ -29,29 +28,29 @@ func explainSyntaxError(text string, err error) *Problem {
 		if n < 1 || n > len(lines) {
 			continue
 		}
-		if cause := describeCommonMistake(lines[n-1]); cause != "" {
-			return &Problem{Line: n, Err: errors.New(cause)}
+		if cause := findCommonMistake(lines[n-1]); cause != nil {
+			return &Problem{Line: n, Err: cause}
 		}
 	}
-	return &Problem{Line: line, Err: errors.New("not valid YAML: " + match[2])}
+	return &Problem{Line: line, Err: textNotYAML.NewError(match[2])}
 }
 
-// describeCommonMistake returns a description of a common mistake in a line, or "".
-func describeCommonMistake(line string) string {
+// findCommonMistake returns the error for a common mistake in a line, or nil.
+func findCommonMistake(line string) error {
 	line = strings.TrimRight(line, "\r")
 	switch match := missingSpacePattern.FindStringSubmatch(line); {
 	case strings.ContainsAny(line, "\u00a0\u3000"):
-		return "the line contains a non-breaking or full-width space: use an ASCII space"
+		return textWideSpace.NewError()
 	case strings.HasPrefix(strings.TrimLeft(line, " "), "\t"):
-		return "the line begins with a tab: indent with spaces"
+		return textTabIndent.NewError()
 	case strings.HasPrefix(line, "```"):
-		return "the line is a Markdown code fence: remove it"
+		return textCodeFence.NewError()
 	case strings.HasPrefix(strings.TrimSpace(line), "//"):
-		return "a comment begins with #, not with //"
+		return textSlashComment.NewError()
 	case fullWidthColonPattern.MatchString(line):
-		return "the colon is full-width (：): use an ASCII colon followed by a space"
+		return textWideColon.NewError()
 	case match != nil:
-		return fmt.Sprintf("a space is missing after the colon: write %s: %s", match[1], match[2])
+		return textNoSpace.NewError(match[1], match[2])
 	}
-	return ""
+	return nil
 }

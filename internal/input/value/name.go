@@ -5,6 +5,8 @@ import (
 	"regexp"
 	"strconv"
 	"unicode/utf8"
+
+	"github.com/bluegreen-go/bluegreen/internal/message"
 )
 
 // Flaw describes an error in a name, such as "character 6 is '‐' (U+2010)". The text is created
@@ -18,11 +20,14 @@ type Flaw struct {
 // every prefix of that name.
 func FlawOf(name string, rule *regexp.Regexp) Flaw { return Flaw{name, rule} }
 
-// String names the first character that the rule rejects. For non-ASCII characters it adds the
+// String returns the English text of [Flaw.Message].
+func (f Flaw) String() string { return f.Message().String() }
+
+// Message names the first character that the rule rejects. For non-ASCII characters it adds the
 // code, because many of them look like a hyphen, and some are invisible.
-func (f Flaw) String() string {
+func (f Flaw) Message() message.Message {
 	if f.name == "" {
-		return "the name is empty"
+		return textEmptyName.New()
 	}
 	n := 0
 	for i := 0; i < len(f.name); {
@@ -32,13 +37,13 @@ func (f Flaw) String() string {
 			continue
 		}
 		if n > 1 && f.pattern.MatchString(f.name[:1]+string(r)) {
-			return fmt.Sprintf("the name has %d characters, but at most %d are allowed", utf8.RuneCountInString(f.name), n-1)
+			return textLongName.New(utf8.RuneCountInString(f.name), n-1)
 		}
-		text := fmt.Sprintf("character %d is %s", n, strconv.QuoteRune(r))
+		character := strconv.QuoteRune(r)
 		if r >= utf8.RuneSelf {
-			text += fmt.Sprintf(" (%U)", r)
+			character += fmt.Sprintf(" (%U)", r)
 		}
-		return text
+		return textBadCharacter.New(n, character)
 	}
-	return "the name is reserved"
+	return textReservedName.New()
 }

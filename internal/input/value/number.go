@@ -6,8 +6,6 @@ import (
 	"strings"
 )
 
-const expectedIntegerFormat = "a whole number such as 12"
-
 // Whole parses an integer in decimal digits. It accepts 12.0 but not 12.5.
 func Whole(text string) (int64, error) {
 	typed := strings.TrimSpace(text)
@@ -18,13 +16,13 @@ func Whole(text string) (int64, error) {
 	f, err := strconv.ParseFloat(typed, 64)
 	switch {
 	case err != nil && strings.Contains(typed, ",") && strings.Trim(typed, "+-0123456789,") == "":
-		return 0, &Error{Value: text, Cause: "is an ambiguous number", Want: expectedIntegerFormat + ", without commas"}
+		return 0, textAmbiguousNumber.NewError(Shorten(text), textWantInteger.New())
 	case err != nil || math.IsNaN(f):
-		return 0, &Error{Value: text, Cause: "is not a number", Want: expectedIntegerFormat}
+		return 0, textNotNumber.NewError(Shorten(text), textWantInteger.New())
 	case f != math.Trunc(f):
-		return 0, &Error{Value: text, Cause: "is not a whole number", Want: "an integer such as 12"}
+		return 0, textNotInteger.NewError(Shorten(text))
 	case math.Abs(f) >= 1<<53:
-		return 0, &Error{Value: text, Cause: "is too large, or was rounded", Want: expectedIntegerFormat}
+		return 0, textRounded.NewError(Shorten(text), textWantInteger.New())
 	}
 	return int64(f), nil
 }
@@ -38,10 +36,10 @@ func Number(text string) (float64, error) {
 	}
 	if whole, part, found := strings.Cut(typed, ","); found {
 		if _, err := strconv.ParseFloat(whole+"."+part, 64); err == nil {
-			return 0, &Error{Value: text, Cause: "has a comma", Want: "a decimal point, as in " + whole + "." + part}
+			return 0, textDecimalComma.NewError(Shorten(text), whole+"."+part)
 		}
 	}
-	return 0, &Error{Value: text, Cause: "is not a number", Want: "a number such as 2.5"}
+	return 0, textNotNumber.NewError(Shorten(text), textWantNumber.New())
 }
 
 // Percent parses a percentage. The percent sign is optional and may follow a space.
@@ -50,7 +48,7 @@ func Percent(text string) (float64, error) {
 	typed, _ = strings.CutSuffix(typed, "％")
 	f, err := Number(typed)
 	if err != nil {
-		return 0, &Error{Value: text, Cause: "is not a percentage", Want: "a number such as 5 or 0.5"}
+		return 0, textNotPercentage.NewError(Shorten(text), textWantPercentage.New())
 	}
 	return f, nil
 }
@@ -66,7 +64,7 @@ func Bool(text string) (bool, error) {
 	}
 	b, err := strconv.ParseBool(typed)
 	if err != nil {
-		return false, Unknown(text, "is neither true nor false", "true", "false")
+		return false, textNotBoolean.NewError(Shorten(text), Meant(text, "true", "false"))
 	}
 	return b, nil
 }

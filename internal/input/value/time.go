@@ -9,8 +9,6 @@ import (
 	"unicode"
 )
 
-const expectedDurationFormat = "a duration such as 30s, 5m or 1h30m"
-
 // durationUnits contains additional names for the units of [time.ParseDuration], and days.
 var durationUnits = map[string]struct {
 	unit  string
@@ -37,7 +35,7 @@ func Duration(text string) (time.Duration, error) {
 	for rest != "" {
 		end := strings.IndexFunc(rest, func(r rune) bool { return (r < '0' || r > '9') && r != '.' })
 		if end < 0 {
-			return 0, &Error{Value: text, Cause: "has no unit", Want: typed + "s or " + typed + "m"}
+			return 0, textNoUnit.NewError(Shorten(text), typed+"s", typed+"m")
 		}
 		number, after := rest[:end], strings.TrimSpace(rest[end:])
 		end = strings.IndexFunc(after, func(r rune) bool { return !unicode.IsLetter(r) })
@@ -50,19 +48,19 @@ func Duration(text string) (time.Duration, error) {
 			u, known = durationUnits[strings.ToLower(name)]
 		}
 		if number == "" || name == "" {
-			return 0, &Error{Value: text, Cause: "is not a duration", Want: expectedDurationFormat}
+			return 0, textNotDuration.NewError(Shorten(text), textWantDuration.New())
 		}
 		if !known {
-			return 0, &Error{Value: text, Cause: "has an unknown unit " + truncateAndQuote(name), Want: expectedDurationFormat}
+			return 0, textUnknownUnit.NewError(Shorten(text), Shorten(name), textWantDuration.New())
 		}
 		part, err := time.ParseDuration(number + u.unit)
 		if err != nil || part > (math.MaxInt64-sum)/u.times {
-			return 0, &Error{Value: text, Cause: "is not a duration", Want: expectedDurationFormat}
+			return 0, textNotDuration.NewError(Shorten(text), textWantDuration.New())
 		}
 		sum, rest = sum+part*u.times, strings.TrimSpace(after[end:])
 	}
 	if typed == "" || typed == "-" {
-		return 0, &Error{Value: text, Cause: "is not a duration", Want: expectedDurationFormat}
+		return 0, textNotDuration.NewError(Shorten(text), textWantDuration.New())
 	}
 	if negative {
 		sum = -sum
@@ -89,8 +87,6 @@ var timeLayouts = func() []string {
 // ambiguousDatePattern matches dates such as 01/02/2026, in which countries put day and month differently.
 var ambiguousDatePattern = regexp.MustCompile(`^[0-9]{1,2}[-/.][0-9]{1,2}[-/.][0-9]{2,4}($|[ T,])`)
 
-const expectedTimeFormat = "a date such as 2026-12-24, or a time such as 2026-12-24T08:00:00Z"
-
 // Time parses a date or a time: as in RFC 3339, as logs, databases and HTTP write it, or as Unix
 // time.
 func Time(text string) (time.Time, error) { return new(Times).Parse(text) }
@@ -105,7 +101,7 @@ func (p *Times) Parse(text string) (time.Time, error) {
 	if t, ok := parseUnixTime(typed); ok {
 		if strings.HasPrefix(typed, "20") {
 			if _, err := time.Parse("2006010215", typed); err == nil {
-				return time.Time{}, &Error{Value: text, Cause: "is ambiguous (a date with an hour, or a Unix time)", Want: expectedTimeFormat}
+				return time.Time{}, textAmbiguousTime.NewError(Shorten(text), textWantTime.New())
 			}
 		}
 		return t, nil
@@ -118,9 +114,9 @@ func (p *Times) Parse(text string) (time.Time, error) {
 		}
 	}
 	if ambiguousDatePattern.MatchString(typed) {
-		return time.Time{}, &Error{Value: text, Cause: "does not begin with the year, so the order of day and month is ambiguous", Want: expectedTimeFormat}
+		return time.Time{}, textYearNotFirst.NewError(Shorten(text), textWantTime.New())
 	}
-	return time.Time{}, &Error{Value: text, Cause: "is not a time", Want: expectedTimeFormat}
+	return time.Time{}, textNotTime.NewError(Shorten(text), textWantTime.New())
 }
 
 // parseUnixTime parses seconds, milliseconds, microseconds or nanoseconds since 1970. The number of

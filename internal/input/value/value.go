@@ -1,8 +1,8 @@
 // Package value parses single values and short lists in the forms that people type and tools
 // write, in files, flags and environment variables. It accepts a value if it is unambiguous.
-// Otherwise it returns an [Error] with the value, the cause and the expected form.
+// Otherwise it returns an error with the value, the cause and the expected form.
 //
-// It imports only the standard library, so that every package can use it.
+// It imports only the standard library and package message, so that every package can use it.
 package value
 
 import (
@@ -10,9 +10,12 @@ import (
 	"strconv"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/bluegreen-go/bluegreen/internal/message"
 )
 
-// Error describes a value that cannot be parsed.
+// Error describes a value that cannot be parsed, in input that only the command reads. An error that can reach the
+// panel has a declared format instead, with [Shorten] of the value.
 type Error struct {
 	Value   string // original text
 	Cause   string // the cause, such as "is not a colour"
@@ -23,22 +26,22 @@ type Error struct {
 // Error returns one sentence with the value, the cause, the expected form and the most similar
 // valid word.
 func (e *Error) Error() string {
-	text := truncateAndQuote(e.Value) + " " + e.Cause
+	text := strconv.Quote(Shorten(e.Value)) + " " + e.Cause
 	if e.Want != "" {
 		text += ": want " + e.Want
 	}
-	return text + Meant(e.Nearest, e.Nearest)
+	return text + Meant(e.Nearest, e.Nearest).String()
 }
 
 // maxQuotedLength is the maximum number of characters of a value in an error.
 const maxQuotedLength = 60
 
-// truncateAndQuote makes white space and unusual characters visible. Chinese text stays readable.
-func truncateAndQuote(text string) string {
+// Shorten limits the length of a value for an error.
+func Shorten(text string) string {
 	if utf8.RuneCountInString(text) > maxQuotedLength {
-		text = string([]rune(text)[:maxQuotedLength]) + "…"
+		return string([]rune(text)[:maxQuotedLength]) + "…"
 	}
-	return strconv.Quote(text)
+	return text
 }
 
 // Word returns the known word that matches text. It ignores case and surrounding white space.
@@ -66,13 +69,13 @@ func Unknown(text, cause string, known ...string) error {
 	return &Error{Value: text, Cause: cause, Want: want, Nearest: Nearest(text, known...)}
 }
 
-// Meant returns a suggestion to append to an error, such as "; did you mean blue?", or "" if no
+// Meant returns a suggestion to append to an error, such as "; did you mean blue?", or the zero message if no
 // word is similar.
-func Meant(text string, words ...string) string {
+func Meant(text string, words ...string) message.Message {
 	if near := Nearest(text, words...); near != "" {
-		return "; did you mean " + near + "?"
+		return textDidYouMean.New("", near)
 	}
-	return ""
+	return message.Message{}
 }
 
 // Or joins words: a, b or c.

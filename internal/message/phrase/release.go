@@ -58,7 +58,6 @@ var differences = []message.Format{
 
 // obstacles matches the texts that errors of a release quote.
 var obstacles = []message.Format{
-	message.Declare("obstacle.zero-with-reason", "%c is kept at zero since %s by %+v"),
 	message.Declare("obstacle.first-unknown", `it is unknown which colour has new code; run "bluegreen abort %s blue" or "bluegreen abort %s green"`),
 	message.Declare("obstacle.both-deployed", `%c was deployed too, and no plan says how to deploy; run "%+v", deploy the old code there, then run "%+v" and "%+v"`),
 	message.Declare("obstacle.old-code-gone", "%c has no process with the old code of %+v; start one first"),
@@ -79,34 +78,15 @@ var obstacles = []message.Format{
 	message.Declare("obstacle.apply-plan-from", "to choose the versions yourself, apply a new plan; start from %+v"),
 	message.Declare("obstacle.apply-plan", "to choose the versions yourself, apply a new plan"),
 	message.Declare("obstacle.restore", "run bluegreen restore with the last backup; if there is no backup, run bluegreen repair CHANNEL to recover the rules from the running processes"),
-	message.Declare("obstacle.runner-replaced", "release %s was replaced by %s, so this runner ends"),
-	message.Declare("obstacle.query-not-numeric", "the query must return a scalar or an instant vector"),
-	message.Declare("obstacle.query-partial", "the server warns that the query result may be incomplete: %+v"),
-	message.Declare("obstacle.prometheus-address", "invalid address of Prometheus: %+v"),
 	message.Declare("obstacle.lost-document", "processes follow revision %d, but the document is gone"),
 	message.Declare("obstacle.lost-revision", "processes follow revision %d, but the document has revision %d"),
 	message.Declare("obstacle.taken-back", "the rollback installs %s %+v, which release %s has taken back"),
-	message.Declare("obstacle.script-not-executable", "%+v is not executable; run chmod +x %+v, and commit that"),
-	message.Declare("obstacle.script-crlf", "%+v has Windows line ends (CRLF); convert them to LF"),
-	message.Declare("obstacle.script-asks", "%+v (the script may ask for input, but its input is empty and it has no terminal; make it run without questions)%+v"),
-	message.Declare("obstacle.script-unusable", "%s cannot be executed: %+v"),
-	message.Declare("obstacle.script-missing", "the script is missing: %+v"),
-	message.Declare("obstacle.program-missing", "the program %s is not in PATH"),
-	message.Declare("obstacle.output-closed", "cannot keep the output of a background process open; redirect it to a file: %+v"),
-	message.Declare("obstacle.form-too-large", "the form is larger than the limit of %+v"),
-	message.Declare("obstacle.list-channels", `; "bluegreen channel list" shows all channels`),
-	message.Declare("obstacle.nothing-to-undo", "nothing to undo: all revisions in the history have the same rules"),
-	message.Declare("obstacle.not-in-history", "revision %d is not in the history, which keeps only the last %d revisions"),
 	message.Declare("obstacle.not-in-release", "not part of an active release"),
 	message.Declare("obstacle.uncertified", "at stage out, but has no drain certificate"),
 	message.Declare("obstacle.config-missing", "it does not exist; check the namespace and the group, or create it in Nacos first%v"),
 	message.Declare("obstacle.config-no-reload", "it is read by %+v without a reload; use a plan with deploy that restarts these services"),
 	message.Declare("obstacle.config-no-reader", "no process of channel %s reads it through package bgconfig%v"),
 	message.Declare("obstacle.config-namesakes", "; processes read %+v"),
-	message.Declare("obstacle.config-not-applied", "processes cannot apply the configuration"),
-	message.Declare("obstacle.gate-variable-unset", "the variable %s is not set; set it for the process that runs the release"),
-	message.Declare("obstacle.variable-unset", "the variable %s is not set"),
-	message.Declare("obstacle.variable-not-url", "the variable %s is not an HTTP URL: give the whole URL, beginning with https://"),
 }
 
 // warnings matches the warnings of a step that have no code.

@@ -3,10 +3,7 @@
 // such functions, and some of them hang if the server is unreachable.
 package attempt
 
-import (
-	"context"
-	"fmt"
-)
+import "context"
 
 // Run runs f and returns its result, or the cause of ctx if ctx ends first. In this case f
 // continues until it returns. If f panics, Run returns an error.
@@ -49,7 +46,7 @@ func (a *attempt[T]) wait(ctx context.Context) (T, error) {
 func callWithRecover[T any](f func() (T, error)) (v T, err error) {
 	defer func() {
 		if p := recover(); p != nil {
-			err = fmt.Errorf("the Nacos client panicked: %v", p)
+			err = textPanic.NewError(p)
 		}
 	}()
 	return f()

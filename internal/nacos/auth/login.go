@@ -19,6 +19,7 @@ import (
 
 	"github.com/nacos-group/nacos-sdk-go/v2/common/constant"
 
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/refusal"
 )
 
@@ -36,7 +37,7 @@ func Login(ctx context.Context, client *http.Client, server constant.ServerConfi
 	var refused *refusal.Error
 	switch _, isUntrusted := errors.AsType[*tls.CertificateVerificationError](err); {
 	case isUntrusted:
-		refused = &refusal.Error{Cause: refusal.LoginRejected, Message: err.Error()}
+		refused = &refusal.Error{Cause: refusal.LoginRejected, Text: message.OfError(err)}
 	case err != nil:
 		refused = refusal.FromLogin(0, err.Error())
 	case status != http.StatusOK:
@@ -50,7 +51,7 @@ func Login(ctx context.Context, client *http.Client, server constant.ServerConfi
 		_ = json.Unmarshal(body, &answer) // a server without access control need not send a token
 		return answer.AccessToken, nil
 	}
-	return "", fmt.Errorf("login of user %q at %s failed: %w", username, place, refused)
+	return "", textLoginFailed.NewError(username, place, refused)
 }
 
 // postForm returns errors without addresses, because the local address differs in each attempt.

@@ -3,8 +3,6 @@ package auth
 import (
 	"cmp"
 	"context"
-	"errors"
-	"fmt"
 	"net/http"
 	"sync/atomic"
 	"time"
@@ -13,6 +11,7 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/v2/common/security"
 	"github.com/nacos-group/nacos-sdk-go/v2/common/tls"
 
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/refusal"
 	"github.com/bluegreen-go/bluegreen/internal/wait/iolock"
 )
@@ -59,9 +58,9 @@ func NewSession(ctx context.Context, library Library, cfg constant.ClientConfig,
 }
 
 // ErrNoServers means that nacos-sdk-go has no address. Only an address server can leave its list empty.
-var ErrNoServers = errors.New("the address server lists no Nacos server; check BLUE_GREEN_NACOS_ENDPOINT, or set BLUE_GREEN_NACOS_ADDR instead")
+var ErrNoServers = message.DeclareError("nacos.no-servers", "the address server lists no Nacos server; check BLUE_GREEN_NACOS_ENDPOINT, or set BLUE_GREEN_NACOS_ADDR instead")
 
-var errNoRAMCredentials = &refusal.Error{Cause: refusal.LoginIncomplete, Message: "the credentials of Alibaba Cloud RAM have not arrived"}
+var errNoRAMCredentials = &refusal.Error{Cause: refusal.LoginIncomplete, Text: textNoRAMCredentials.New()}
 
 // Send calls request with the headers that authenticate it, after the login has ended. It does so after a
 // failed login too, because a server without access control accepts the request.
@@ -89,7 +88,7 @@ func (s *Session) Send(resource security.RequestResource, request func(credentia
 	}
 	login = s.awaitLogin(login)
 	if refusal.ClassOf(login.err) == refusal.Final {
-		return fmt.Errorf("%w (%s)", login.err, err.Error()) // Nacos 3 gives its reason only in the refusal of the request
+		return textLoginRefused.NewError(login.err, err) // Nacos 3 gives its reason only in the refusal of the request
 	}
 	if login.err != nil {
 		return login.err

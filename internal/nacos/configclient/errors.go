@@ -4,6 +4,7 @@ import (
 	"errors"
 	"regexp"
 
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/refusal"
 )
 
@@ -16,12 +17,12 @@ const (
 // Failures of the database of Nacos. They replace the server's message, which has a whole SQL statement
 // and may quote the document.
 var (
-	ErrReadOnly   = errors.New("its database is read-only")
-	ErrNoDatabase = errors.New("it cannot reach its database")
+	ErrReadOnly   = message.DeclareError("nacos.read-only", "its database is read-only")
+	ErrNoDatabase = message.DeclareError("nacos.no-database", "it cannot reach its database")
 
-	errCharacter = errors.New("the database of Nacos cannot store a character of the text, such as an emoji; write it as an escape, or convert the tables to utf8mb4")
-	errTooLong   = errors.New("the name or the text is too long for the database of Nacos")
-	errExists    = errors.New("the document already exists")
+	errCharacter = message.DeclareError("nacos.character", "the database of Nacos cannot store a character of the text, such as an emoji; write it as an escape, or convert the tables to utf8mb4")
+	errTooLong   = message.DeclareError("nacos.too-long", "the name or the text is too long for the database of Nacos")
+	errExists    = message.DeclareError("nacos.exists", "the document already exists")
 )
 
 var databaseErrors = []struct {

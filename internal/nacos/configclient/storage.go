@@ -78,7 +78,7 @@ func (s *Storage) HasBeta(dataID string) (bool, error) {
 	return beta.Content != "", err
 }
 
-var errAnswerTooLarge = fmt.Errorf("the answer of Nacos has more than %d MiB", maxStoredAnswerBytes>>20)
+var errAnswerTooLarge = textLargeAnswer.NewError(maxStoredAnswerBytes >> 20)
 
 // List returns the data IDs of the group. Nacos 2 also sends the content of each document, so List starts
 // again with shorter pages if one is too large.
@@ -141,16 +141,16 @@ func (s *Storage) readFrom(base, path string, params map[string]string, timeoutM
 		}
 		switch refused := refusal.FromAnswer(status, auth.ResponseMessage(body)); {
 		case refused.Cause.Class() == refusal.Temporary:
-			return fmt.Errorf("%s answers with status %d: %w", base, status, refused)
+			return textErrorStatus.NewError(base, status, refused)
 		case status == http.StatusForbidden:
 			denial = refused
 		}
 		statuses = append(statuses, fmt.Sprintf("%d for %s", status, path))
 	}
 	if denial != nil {
-		return fmt.Errorf("%s answers with status %s: %w", base, strings.Join(statuses, " and "), denial)
+		return textErrorStatus.NewError(base, strings.Join(statuses, " and "), denial)
 	}
-	return fmt.Errorf("%s answers with status %s; check the address of Nacos", base, strings.Join(statuses, " and "))
+	return textWrongAddress.NewError(base, strings.Join(statuses, " and "))
 }
 
 // decodeAnswer reports whether the body is a result, or says that the document does not exist.

@@ -3,7 +3,6 @@ package libraryclient
 
 import (
 	"errors"
-	"fmt"
 
 	"github.com/nacos-group/nacos-sdk-go/v2/clients/naming_client"
 	"github.com/nacos-group/nacos-sdk-go/v2/common/logger"
@@ -37,7 +36,7 @@ func Open(parentDir string, paramFor func(dir string) (vo.NacosClientParam, erro
 		c.Client, err = NewNaming(c.Param)
 	}
 	if err != nil {
-		return nil, errors.Join(fmt.Errorf("failed to connect to the registry: %w", err), naming.RemoveAll(dir))
+		return nil, errors.Join(textRegistryUnreachable.NewError(err), naming.RemoveAll(dir))
 	}
 	return c, nil
 }

@@ -69,7 +69,7 @@ func Diagnose(ctx context.Context, t Target) error {
 func dialGRPC(ctx context.Context, s constant.ServerConfig, config *tls.Config) error {
 	err := dial(ctx, grpcAddress(s), config)
 	if errors.Is(err, syscall.ECONNREFUSED) && dial(ctx, hostPort(s.IpAddr, s.Port), nil) == nil {
-		return fmt.Errorf("%w; only the HTTP port is open: open this gRPC port too, or upgrade a Nacos 1 to 2.2.3 or later", err)
+		return textGRPCPortClosed.NewError(err)
 	}
 	return err
 }

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/refusal"
 )
 
@@ -45,16 +46,19 @@ func New(target Target) *Prober {
 // diagnosedError is an error of nacos-sdk-go together with the result of a check.
 type diagnosedError struct{ cause, diagnosis error }
 
-func (e *diagnosedError) Error() string {
+func (e *diagnosedError) Error() string { return e.Message().String() }
+
+// Message returns the text of the error in the form that the panel translates.
+func (e *diagnosedError) Message() message.Message {
 	if isNotConnected(e.cause) {
-		return e.diagnosis.Error()
+		return message.OfError(e.diagnosis)
 	}
-	return e.diagnosis.Error() + " (" + strings.Join(strings.Fields(e.cause.Error()), " ") + ")"
+	return message.WithDetail.New(e.diagnosis, message.OfError(e.cause).InOneLine())
 }
 
 // errNoResponse is for servers that accept connections, because their operating system does, but do not
 // respond to requests.
-var errNoResponse = errors.New("the server accepts connections but does not respond; it may be hung or still starting")
+var errNoResponse = message.DeclareError("nacos.no-response", "the server accepts connections but does not respond; it may be hung or still starting")
 
 // isNotConnected reports whether err is nacos-sdk-go's error for a client without a connection. Its
 // text contains no information about the server.

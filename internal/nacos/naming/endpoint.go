@@ -34,7 +34,7 @@ func CheckEndpoint(servers []constant.ServerConfig, client constant.ClientConfig
 		err = auth.ErrNoServers
 	}
 	if err != nil {
-		return fmt.Errorf("nacos: address server %s: %w", client.Endpoint, err)
+		return textAddressServer.NewError(client.Endpoint, err)
 	}
 	return nil
 }

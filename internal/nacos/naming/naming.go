@@ -102,7 +102,7 @@ func (c *Client) InstancesIn(group, service, cluster string) ([]model.Instance, 
 		return nil, err
 	}
 	if info.Name == "" { // every list contains the name of its service, a refusal does not
-		return nil, fmt.Errorf("failed to list instances of service %s: %w", service, refusal.ErrUnexplained)
+		return nil, textInstancesUnlisted.NewError(service, refusal.ErrUnexplained)
 	}
 	return info.Hosts, nil
 }
@@ -121,7 +121,7 @@ func (c *Client) Services(group string) ([]string, error) {
 			return nil, err
 		}
 		if list.Doms == nil { // an empty list is not nil, but that of a refusal is
-			return nil, fmt.Errorf("failed to list services of group %s: %w", group, refusal.ErrUnexplained)
+			return nil, textServicesUnlisted.NewError(group, refusal.ErrUnexplained)
 		}
 		names = append(names, list.Doms...)
 		seen += int64(len(list.Doms))
@@ -142,7 +142,7 @@ func (c *Client) Follow(group, service string, changed func()) (stop func(), err
 	c.serviceInfoCache.RegisterCallback(full, "", callback)
 	info, err := refusal.Retry(c.ctx, func() (model.Service, error) { return c.Subscribe(service, group, "") })
 	if err == nil && info.Name == "" {
-		err = fmt.Errorf("failed to subscribe to service %s: %w", service, refusal.ErrUnexplained)
+		err = textSubscribeFailed.NewError(service, refusal.ErrUnexplained)
 	}
 	if err != nil {
 		c.serviceInfoCache.DeregisterCallback(full, "", callback)

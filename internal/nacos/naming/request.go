@@ -1,13 +1,12 @@
 package naming
 
 import (
-	"fmt"
-
 	"github.com/nacos-group/nacos-sdk-go/v2/common/remote/rpc/rpc_request"
 	"github.com/nacos-group/nacos-sdk-go/v2/common/remote/rpc/rpc_response"
 	"github.com/nacos-group/nacos-sdk-go/v2/common/security"
 	"google.golang.org/grpc/status"
 
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/auth"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/refusal"
 )
@@ -29,24 +28,24 @@ func Send[T rpc_response.IResponse](
 		return classifyResponse(response, err)
 	})
 	if refusal.CauseOf(err) == refusal.Unsupported {
-		return answer, fmt.Errorf("this Nacos lacks %s; upgrade to Nacos 2.2.3 or later: %w", describeAbility(request), err)
+		return answer, textLacksAbility.NewError(describeAbility(request), err)
 	}
 	if err != nil {
 		return answer, err
 	}
 	answer, ok := response.(T)
 	if !ok {
-		return answer, fmt.Errorf("the server has answered %s with %s", request.GetRequestType(), response.GetResponseType())
+		return answer, textWrongAnswer.NewError(request.GetRequestType(), response.GetResponseType())
 	}
 	return answer, nil
 }
 
 // describeAbility names what a server needs for a request.
-func describeAbility(request rpc_request.IRequest) string {
+func describeAbility(request rpc_request.IRequest) message.Message {
 	if _, isBatch := request.(*rpc_request.BatchInstanceRequest); isBatch {
-		return "batch registration (added in 2.1.1), which process reports and jobs need"
+		return textBatchAbility.New()
 	}
-	return "the request " + request.GetRequestType()
+	return textRequestAbility.New(request.GetRequestType())
 }
 
 func classifyResponse(response rpc_response.IResponse, err error) error {

@@ -5,9 +5,10 @@ package refusal
 
 import (
 	"errors"
-	"fmt"
 	"net/http"
 	"regexp"
+
+	"github.com/bluegreen-go/bluegreen/internal/message"
 )
 
 // Class says whether the same request can succeed later.
@@ -52,28 +53,31 @@ func (c Cause) Class() Class {
 
 // Error is a refusal.
 type Error struct {
-	Cause   Cause
-	Code    int // of the answer to the request; 0 if nacos-sdk-go has dropped it, and for a login
-	Message string
+	Cause Cause
+	Code  int             // of the answer to the request; 0 if nacos-sdk-go has dropped it, and for a login
+	Text  message.Message // the words of the server, or our own
 }
 
-func (e *Error) Error() string {
+func (e *Error) Error() string { return e.Message().String() }
+
+// Message returns the text of the error in the form that the panel translates.
+func (e *Error) Message() message.Message {
 	switch {
-	case e.Message == "":
-		return fmt.Sprintf("the server has answered with code %d", e.Code)
+	case e.Text.IsZero():
+		return textOnlyCode.New(e.Code)
 	case e.Cause == Throttled:
-		return "Nacos throttles requests: " + e.Message
+		return textThrottled.New(e.Text)
 	case e.Cause == NoRights:
-		return "the Nacos user lacks a permission: " + e.Message
+		return textNoPermission.New(e.Text)
 	}
-	return e.Message
+	return e.Text
 }
 
 // IsRepeatable reports whether the refusal is temporary or unknown. It serves packages that must not import this one.
 func (e *Error) IsRepeatable() bool { return e.Cause.Class() != Final }
 
 // ErrUnexplained is for a client that drops both the code and the message of a refusal.
-var ErrUnexplained = &Error{Cause: Other, Message: "refused by Nacos without a reason; check its rate limits and the permissions of the Nacos user"}
+var ErrUnexplained = &Error{Cause: Other, Text: textUnexplained.New()}
 
 // causesByMessage is checked before the code, which is missing or ambiguous in these answers.
 var causesByMessage = []struct {
@@ -89,13 +93,13 @@ var causesByMessage = []struct {
 
 // FromAnswer classifies the answer to a request. Nacos uses the numbers of HTTP statuses on its gRPC
 // port too. The code is 0 if it is not known.
-func FromAnswer(code int, message string) *Error {
-	return &Error{Cause: causeOfAnswer(code, message), Code: code, Message: message}
+func FromAnswer(code int, text string) *Error {
+	return &Error{Cause: causeOfAnswer(code, text), Code: code, Text: message.Text(text)}
 }
 
-func causeOfAnswer(code int, message string) Cause {
+func causeOfAnswer(code int, text string) Cause {
 	for _, known := range causesByMessage {
-		if known.pattern.MatchString(message) {
+		if known.pattern.MatchString(text) {
 			return known.cause
 		}
 	}
@@ -116,12 +120,12 @@ var databaseFailure = regexp.MustCompile(`(?i)JDBC|SQL|database|Communications l
 //
 // Nacos 3 answers a wrong password with status 500 and no reason, so that status is final unless the message
 // names the database. A server that is overloaded or down does not answer, and its proxy sends 502 to 504.
-func FromLogin(status int, message string) *Error {
+func FromLogin(status int, text string) *Error {
 	isClientError := status/100 == 4 && status != http.StatusRequestTimeout && status != http.StatusTooManyRequests
-	if isClientError || status == http.StatusInternalServerError && !databaseFailure.MatchString(message) {
-		return &Error{Cause: LoginRejected, Message: message}
+	if isClientError || status == http.StatusInternalServerError && !databaseFailure.MatchString(text) {
+		return &Error{Cause: LoginRejected, Text: message.Text(text)}
 	}
-	return &Error{Cause: LoginIncomplete, Message: message}
+	return &Error{Cause: LoginIncomplete, Text: message.Text(text)}
 }
 
 // CauseOf returns the cause of the refusal that err wraps, or 0 if it wraps none.

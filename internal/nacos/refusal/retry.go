@@ -2,9 +2,9 @@ package refusal
 
 import (
 	"context"
-	"fmt"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/wait/backoff"
 	"github.com/bluegreen-go/bluegreen/internal/wait/pause"
 )
@@ -26,7 +26,7 @@ func Retry[T any](ctx context.Context, request func() (T, error)) (T, error) {
 			return result, err
 		}
 		if !pause.For(ctx, delays.Next()) {
-			return result, fmt.Errorf("%w: %w", err, context.Cause(ctx))
+			return result, message.Because.NewError(err, context.Cause(ctx))
 		}
 	}
 }

@@ -12,19 +12,20 @@
 package javarule
 
 import (
-	"errors"
 	"fmt"
 	"maps"
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/bluegreen-go/bluegreen/internal/message"
 )
 
 // Group is the configuration group in which Dubbo reads its rules.
 const Group = "dubbo"
 
 // ErrForeign means that a rule was not written by [Edit], or that it was changed afterwards.
-var ErrForeign = errors.New("the application has a condition rule that bluegreen has not written")
+var ErrForeign = message.DeclareError("damage.java-foreign", "the application has a condition rule that bluegreen has not written")
 
 // DataID returns the name of an application's rule.
 func DataID(application string) string { return application + ".condition-router" }
@@ -67,7 +68,7 @@ func EditOwnColor(rule, application string, services []string) (string, error) {
 // checkLiteral returns an error if a name cannot be part of a condition.
 func checkLiteral(name string) error {
 	if !safeLiteralPattern.MatchString(name) {
-		return fmt.Errorf("name %q is not valid in a Dubbo condition rule (want %s)", name, safeLiteralPattern)
+		return textJavaName.NewError(name, safeLiteralPattern)
 	}
 	if strings.Contains(name, "consumer.") || strings.Contains(name, "provider.") {
 		return fmt.Errorf(`name %q: Dubbo removes "consumer." and "provider." from conditions; choose another name`, name)
@@ -79,7 +80,7 @@ func checkLiteral(name string) error {
 // without the colour.
 func setServices(rule, application, source string, services []string) (string, error) {
 	if !applicationNamePattern.MatchString(application) {
-		return "", fmt.Errorf("bad application name %q: want %s", application, applicationNamePattern)
+		return "", textJavaApplication.NewError(application, applicationNamePattern)
 	}
 	for _, name := range services {
 		if err := checkLiteral(name); err != nil {

@@ -2,7 +2,6 @@ package javarule
 
 import (
 	"context"
-	"fmt"
 	"strings"
 )
 
@@ -26,14 +25,14 @@ func StoreOwnColor(ctx context.Context, s Store, application string, services []
 	id := DataID(application)
 	old, err := s.Load(ctx, id)
 	if err != nil {
-		return fmt.Errorf("rule %s in group %s: %w", id, Group, err)
+		return textJavaRule.NewError(id, Group, err)
 	}
 	next, err := EditOwnColor(old, application, services)
 	if err == nil && next != old {
 		err = Replace(ctx, s, id, next, old)
 	}
 	if err != nil {
-		return fmt.Errorf("rule %s in group %s: %w", id, Group, err)
+		return textJavaRule.NewError(id, Group, err)
 	}
 	return nil
 }

@@ -10,8 +10,9 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
-	"errors"
 	"strings"
+
+	"github.com/bluegreen-go/bluegreen/internal/message"
 )
 
 // Defaults of Nacos.
@@ -104,4 +105,4 @@ const (
 )
 
 // ErrNotApplied ends a wait for processes that have refused their content, or that hang.
-var ErrNotApplied = errors.New("processes cannot apply the configuration")
+var ErrNotApplied = message.DeclareError("obstacle.config-not-applied", "processes cannot apply the configuration")

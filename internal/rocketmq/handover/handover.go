@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
 	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/mq"
@@ -85,17 +86,17 @@ type snapshot struct {
 func (h *Handover) readSnapshot(ctx context.Context, target Target) (*snapshot, error) {
 	rules, err := h.backend.Rules(ctx)
 	if err != nil {
-		return nil, fmt.Errorf("failed to read the rules: %w", err)
+		return nil, textRulesUnread.NewError(err)
 	}
 	v := &snapshot{target: target, rules: rules}
 	if v.reports, err = h.backend.Agents(ctx); err != nil {
-		return nil, fmt.Errorf("failed to read the reports of the processes: %w", err)
+		return nil, textReportsUnread.NewError(err)
 	}
 	if v.doc, err = h.backend.Load(ctx, catalog.Migrations); err != nil {
-		return nil, fmt.Errorf("document %s: %w", catalog.Migrations, err)
+		return nil, message.AboutDocument.NewError(catalog.Migrations, err)
 	}
 	if v.history, err = mq.ParseHistory(v.doc); err != nil {
-		return nil, fmt.Errorf("document %s: %w", catalog.Migrations, err)
+		return nil, message.AboutDocument.NewError(catalog.Migrations, err)
 	}
 	v.subscriptions, err = findSubscriptions(target, rules, v.reports, v.history)
 	return v, err

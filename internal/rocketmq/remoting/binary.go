@@ -2,8 +2,9 @@ package remoting
 
 import (
 	"encoding/binary"
-	"errors"
 	"slices"
+
+	"github.com/bluegreen-go/bluegreen/internal/message"
 )
 
 // languages contains the protocol's languages, indexed by their number in binary headers.
@@ -36,7 +37,7 @@ func (c *Command) binaryHeader() []byte {
 	return h
 }
 
-var errTruncatedHeader = errors.New("unexpected end of data")
+var errTruncatedHeader = message.DeclareError("broker.header-end", "unexpected end of data")
 
 // readBinaryHeader parses a header that binaryHeader has encoded.
 func (c *Command) readBinaryHeader(raw []byte) error {

@@ -4,11 +4,12 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
-	"fmt"
 	"maps"
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/bluegreen-go/bluegreen/internal/message"
 )
 
 // DefaultTimeout is the default timeout of a request, including the time to connect.
@@ -19,7 +20,7 @@ const DefaultTimeout = 3 * time.Second
 const adminRequestTimeout = 20 * time.Second
 
 // ErrClosed is returned by requests after the client was closed.
-var ErrClosed = errors.New("the RocketMQ client is closed")
+var ErrClosed = message.DeclareError("broker.closed", "the RocketMQ client is closed")
 
 // AnswerError is an answer with an error code.
 type AnswerError struct {
@@ -30,8 +31,11 @@ type AnswerError struct {
 }
 
 // Error implements error.
-func (e *AnswerError) Error() string {
-	return fmt.Sprintf("request %s to %s failed with code %d: %s", RequestName(e.Request), e.Addr, e.Code, e.Reason())
+func (e *AnswerError) Error() string { return e.Message().String() }
+
+// Message returns the text of the error in the form that the panel translates.
+func (e *AnswerError) Message() message.Message {
+	return textRefused.New(RequestName(e.Request), e.Addr, e.Code, e.Reason())
 }
 
 // HasCode reports whether err is an answer with the given code.
@@ -133,7 +137,7 @@ func (c *Client) callWithTimeout(ctx context.Context, limit time.Duration, addr 
 	}
 	answer, err := c.roundTrip(ctx, addr, request)
 	if err != nil {
-		return nil, fmt.Errorf("request %s to %s: %w", RequestName(code), addr, err)
+		return nil, textRequestFailed.NewError(RequestName(code), addr, err)
 	}
 	return answer, nil
 }
@@ -158,7 +162,7 @@ func (c *Client) roundTrip(ctx context.Context, addr string, request *Command) (
 				continue
 			}
 			if c.options.TLS == nil && !errors.Is(err, errNoAnswer) {
-				err = fmt.Errorf("%w; the server may require TLS", err)
+				err = textMayRequireTLS.NewError(err)
 			}
 		}
 		return answer, err

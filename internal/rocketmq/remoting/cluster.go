@@ -4,19 +4,20 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"maps"
 	"slices"
 	"strconv"
 	"sync"
 	"sync/atomic"
+
+	"github.com/bluegreen-go/bluegreen/internal/message"
 )
 
 // ErrNoTopic means that the topic does not exist on the name servers.
-var ErrNoTopic = errors.New("no such topic")
+var ErrNoTopic = message.DeclareError("broker.no-topic", "no such topic")
 
 // ErrNoGroup means that a consumer group does not exist on a broker.
-var ErrNoGroup = errors.New("no such consumer group")
+var ErrNoGroup = message.DeclareError("broker.no-group", "no such consumer group")
 
 // Cluster sends requests to the brokers of a RocketMQ cluster, which it finds through name servers.
 // Its methods may be called concurrently.
@@ -81,11 +82,11 @@ func (c *Cluster) Route(ctx context.Context, topic string) (*Route, error) {
 		return c.findUnlistedTopic(ctx, topic)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("failed to get the route of topic %s: %w", topic, err)
+		return nil, textRouteUnread.NewError(topic, err)
 	}
 	route, err := parseRoute(topic, answer.Body)
 	if err != nil {
-		return nil, fmt.Errorf("failed to parse the route of topic %s: %w", topic, err)
+		return nil, textRouteUnparsed.NewError(topic, err)
 	}
 	c.hasSeenProxy.Store(isProxyAnswer(answer))
 	if c.usesProxies || c.isAdmin && isProxyAnswer(answer) {
@@ -107,13 +108,13 @@ func (c *Cluster) Brokers(ctx context.Context, cluster string) ([]Broker, error)
 		return c.listBrokersBehindProxy(ctx, cluster)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("failed to list brokers: %w", err)
+		return nil, textBrokersUnlisted.NewError(err)
 	}
 	var body struct {
 		Brokers map[string]brokerBody `json:"brokerAddrTable"`
 	}
 	if err := json.Unmarshal(quoteNumericKeys(answer.Body), &body); err != nil {
-		return nil, fmt.Errorf("failed to list brokers: %w", err)
+		return nil, textBrokersUnlisted.NewError(err)
 	}
 	var raw []brokerBody
 	for _, b := range body.Brokers {
@@ -161,7 +162,7 @@ func (c *Cluster) masterAddr(ctx context.Context, q Queue) (string, error) {
 			return b.Addr, nil
 		}
 	}
-	return "", fmt.Errorf("broker %s has no master", q.Broker)
+	return "", textNoMaster.NewError(q.Broker)
 }
 
 // callForQueue sends a request for a queue.
@@ -177,7 +178,7 @@ func (c *Cluster) callForQueue(ctx context.Context, q Queue, code int, more map[
 		return c.client.Call(ctx, addr, code, fields, nil)
 	}()
 	if err != nil {
-		return nil, fmt.Errorf("queue %d of topic %s on broker %s: %w", q.ID, q.Topic, q.Broker, err)
+		return nil, textAboutQueue.NewError(q.ID, q.Topic, q.Broker, err)
 	}
 	return answer, nil
 }

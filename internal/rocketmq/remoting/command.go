@@ -3,10 +3,11 @@ package remoting
 import (
 	"encoding/binary"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"strconv"
+
+	"github.com/bluegreen-go/bluegreen/internal/message"
 )
 
 // Flags of a command.
@@ -33,7 +34,7 @@ const (
 )
 
 // ErrFrame is wrapped by errors about invalid frames.
-var ErrFrame = errors.New("malformed frame")
+var ErrFrame = message.DeclareError("broker.frame", "malformed frame")
 
 // Command is a request or an answer.
 type Command struct {
@@ -100,11 +101,11 @@ func ReadCommand(r io.Reader) (*Command, error) {
 	}
 	n := binary.BigEndian.Uint32(length[:])
 	if n < 4 || n > maxFrameSize {
-		return nil, fmt.Errorf("%w: invalid frame length %d", ErrFrame, n)
+		return nil, textFrameLength.NewError(ErrFrame, n)
 	}
 	frame := make([]byte, n)
 	if _, err := io.ReadFull(r, frame); err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrFrame, err)
+		return nil, message.Because.NewError(ErrFrame, err)
 	}
 	return Decode(frame)
 }
@@ -112,12 +113,12 @@ func ReadCommand(r io.Reader) (*Command, error) {
 // Decode parses a frame without its length. The command's body refers to the memory of frame.
 func Decode(frame []byte) (*Command, error) {
 	if len(frame) < 4 {
-		return nil, fmt.Errorf("%w: the frame is too short: %d bytes", ErrFrame, len(frame))
+		return nil, textFrameShort.NewError(ErrFrame, len(frame))
 	}
 	word := binary.BigEndian.Uint32(frame)
 	serial, n := word>>headerLengthBits, int(word&(1<<headerLengthBits-1))
 	if n > len(frame)-4 {
-		return nil, fmt.Errorf("%w: header length %d exceeds the remaining %d bytes", ErrFrame, n, len(frame)-4)
+		return nil, textHeaderLength.NewError(ErrFrame, n, len(frame)-4)
 	}
 	c := &Command{}
 	var err error
@@ -127,10 +128,10 @@ func Decode(frame []byte) (*Command, error) {
 	case serializationBinary:
 		err = c.readBinaryHeader(frame[4 : 4+n])
 	default:
-		err = fmt.Errorf("unknown serialization type %d, want JSON (%d) or binary (%d)", serial, serializationJSON, serializationBinary)
+		err = textSerialization.NewError(serial, serializationJSON, serializationBinary)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%w: parse the header: %w", ErrFrame, err)
+		return nil, textHeaderUnparsed.NewError(ErrFrame, err)
 	}
 	c.Body = frame[4+n:]
 	return c, nil

@@ -5,20 +5,20 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
-	"fmt"
 	"net"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/system/network"
 )
 
 // errConnectionLost means that the connection was lost before the answer arrived.
-var errConnectionLost = errors.New("connection lost")
+var errConnectionLost = message.DeclareError("broker.lost", "connection lost")
 
 // errNoAnswer is the cause with which the timeout of a request ends its context.
-var errNoAnswer = errors.New("the server has sent nothing within the timeout of a request")
+var errNoAnswer = message.DeclareError("broker.silent", "the server has sent nothing within the timeout of a request")
 
 // conn is a connection with its pending requests.
 type conn struct {
@@ -88,7 +88,7 @@ func (c *conn) readLoop(asked func(*Command)) {
 	for {
 		answer, err := ReadCommand(r)
 		if err != nil {
-			c.closeWithError(fmt.Errorf("%w: %w", errConnectionLost, err))
+			c.closeWithError(message.Because.NewError(errConnectionLost, err))
 			return
 		}
 		if !answer.IsResponse() {
@@ -136,7 +136,7 @@ func (c *conn) call(ctx context.Context, request *Command) (*Command, error) {
 		return nil, c.closeReason()
 	case <-ctx.Done():
 		if errors.Is(context.Cause(ctx), errNoAnswer) && c.bytesRead.Load() == readBefore {
-			c.closeWithError(fmt.Errorf("%w: %w", errConnectionLost, errNoAnswer))
+			c.closeWithError(message.Because.NewError(errConnectionLost, errNoAnswer))
 		}
 		return nil, ctx.Err()
 	}
@@ -152,7 +152,7 @@ func (c *conn) write(ctx context.Context, frame []byte) error {
 	}
 	_ = c.socket.SetWriteDeadline(deadline)
 	if _, err := c.socket.Write(frame); err != nil {
-		c.closeWithError(fmt.Errorf("%w: %w", errConnectionLost, err))
+		c.closeWithError(message.Because.NewError(errConnectionLost, err))
 		return c.closeReason()
 	}
 	return nil

@@ -171,12 +171,12 @@ func (c *Cluster) Pull(ctx context.Context, r PullRequest) (PullResult, error) {
 		"subVersion": strconv.FormatInt(r.Subscription.Version, 10), "bname": r.Queue.Broker,
 	}, nil)
 	if err != nil {
-		return PullResult{}, fmt.Errorf("queue %d of topic %s on broker %s: %w", r.Queue.ID, r.Queue.Topic, r.Queue.Broker, err)
+		return PullResult{}, textAboutQueue.NewError(r.Queue.ID, r.Queue.Topic, r.Queue.Broker, err)
 	}
 	switch a.Code {
 	case CodeSuccess, CodePullNotFound, CodePullRetry, CodePullOffsetMoved:
 		return PullResult{a.Code, a.Number("nextBeginOffset"), a.Number("minOffset"), a.Number("maxOffset"), a.Body}, nil
 	}
-	return PullResult{}, fmt.Errorf("queue %d of topic %s on broker %s: %w", r.Queue.ID, r.Queue.Topic, r.Queue.Broker,
+	return PullResult{}, textAboutQueue.NewError(r.Queue.ID, r.Queue.Topic, r.Queue.Broker,
 		&AnswerError{Addr: addr, Request: ReqPullMessage, Code: a.Code, Remark: a.Remark})
 }

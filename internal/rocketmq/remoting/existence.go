@@ -32,7 +32,7 @@ func (c *Cluster) pullNoQueue(ctx context.Context, b Broker, topic, group string
 	isRefusedByQueueOrTopic := HasCode(err, CodeInvalidParameter) || HasCode(err, CodeSystemError) || HasCode(err, CodeTopicMissing)
 	if isRefusedByQueueOrTopic && c.IsBehindProxy() { // it answers with the same codes for a broker that is down
 		if _, down := c.callBroker(ctx, b, topic, ReqGetMaxOffset, nil); down != nil {
-			return fmt.Errorf("broker %s is unavailable: %s", b.Name, down.Error()) // without its code
+			return textUnavailable.NewError(b.Name, down.Error()) // without its code
 		}
 	}
 	return err
@@ -52,11 +52,11 @@ func (c *Cluster) UseGroup(ctx context.Context, b Broker, topic, group string) e
 	err := c.pullNoQueue(ctx, b, topic, group)
 	switch {
 	case HasCode(err, CodeGroupMissing):
-		err = fmt.Errorf("%w: %s on broker %s", ErrNoGroup, group, b.Name)
+		err = textGroupOnBroker.NewError(ErrNoGroup, group, b.Name)
 	case !IsForbidden(err) && (HasCode(err, CodeInvalidParameter) || HasCode(err, CodeSystemError) || HasCode(err, CodeTopicMissing)):
 		err = nil
 	case err != nil:
-		return fmt.Errorf("check group %s on broker %s: %w", group, b.Name, err)
+		return textCheckGroup.NewError(group, b.Name, err)
 	}
 	c.usedGroups.Store(brokerGroup{b, group}, true)
 	return err

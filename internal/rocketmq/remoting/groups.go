@@ -9,6 +9,8 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+
+	"github.com/bluegreen-go/bluegreen/internal/message"
 )
 
 // Members returns the client IDs of a group's members on the brokers, sorted and without
@@ -48,7 +50,7 @@ func (c *Cluster) MembersOnBroker(ctx context.Context, b Broker, group string) (
 		err = json.Unmarshal(answer.Body, &body)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("failed to list members of group %s on broker %s: %w", group, b.Name, err)
+		return nil, textMembersUnlisted.NewError(group, b.Name, err)
 	}
 	for _, connection := range body.Connections {
 		body.IDs = append(body.IDs, connection.ID)
@@ -75,7 +77,7 @@ func (c *Cluster) BrokersWithoutGroup(ctx context.Context, brokers []Broker, gro
 	for _, b := range brokers {
 		groups, err := c.readGroupSettings(ctx, b)
 		if err != nil {
-			return nil, fmt.Errorf("look up group %s on broker %s: %w", group, b.Name, err)
+			return nil, textFindGroup.NewError(group, b.Name, err)
 		}
 		if _, ok := groups[group]; !ok {
 			missing = append(missing, b)
@@ -88,7 +90,7 @@ func (c *Cluster) BrokersWithoutGroup(ctx context.Context, brokers []Broker, gro
 func (c *Cluster) GroupNames(ctx context.Context, b Broker) (map[string]bool, error) {
 	groups, err := c.readGroupSettings(ctx, b)
 	if err != nil {
-		return nil, fmt.Errorf("failed to list groups of broker %s: %w", b.Name, err)
+		return nil, textGroupsUnlisted.NewError(b.Name, err)
 	}
 	names := make(map[string]bool, len(groups))
 	for name := range groups {
@@ -154,7 +156,7 @@ func (c *Cluster) ensureGroupOnBroker(ctx context.Context, b Broker, group, like
 		return err
 	}
 	if _, err = c.client.Call(ctx, b.Addr, ReqUpdateGroup, nil, body); IsForbidden(err) && !hasDefaultDelivery(groups[like]) {
-		return fmt.Errorf("%w: %w", ErrOwnSettings, err)
+		return message.Because.NewError(ErrOwnSettings, err)
 	}
 	return err
 }

@@ -1,7 +1,6 @@
 package remoting
 
 import (
-	"errors"
 	"strings"
 
 	"github.com/bluegreen-go/bluegreen/internal/input/address"
@@ -15,7 +14,7 @@ const nameServerPort = 9876
 func ParseNameServers(texts ...string) ([]string, error) {
 	all, err := address.HostPorts(strings.Join(texts, ";"), nameServerPort)
 	if err == nil && len(all) == 0 {
-		err = errors.New("no address is configured")
+		err = textNoAddress.NewError()
 	}
 	return all, err
 }

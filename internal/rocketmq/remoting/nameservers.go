@@ -6,18 +6,20 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+
+	"github.com/bluegreen-go/bluegreen/internal/message"
 )
 
 // errEmptyNameServer means that a name server knows no broker. After its restart, brokers need up to 30 s
 // to register again.
-var errEmptyNameServer = errors.New("no broker is registered there")
+var errEmptyNameServer = message.DeclareError("broker.none-there", "no broker is registered there")
 
 // callNameServers asks the name servers one after the other until one answers, even with an error code. It
 // returns the answer and the address of that server. A name server without brokers counts as unavailable.
 func (c *Cluster) callNameServers(ctx context.Context, code int, fields map[string]string) (answer *Command, by string, err error) {
 	names := c.nameServers()
 	if len(names) == 0 {
-		return nil, "", errors.New("no name server is configured")
+		return nil, "", textNoNameServer.NewError()
 	}
 	var failed []error
 	var missing error
@@ -40,7 +42,7 @@ func (c *Cluster) callNameServers(ctx context.Context, code int, fields map[stri
 	if missing != nil {
 		return nil, "", missing
 	}
-	return nil, "", fmt.Errorf("no response from name server %s: %w", strings.Join(names, ", "), errors.Join(failed...))
+	return nil, "", textNameServerSilent.NewError(strings.Join(names, ", "), errors.Join(failed...))
 }
 
 func (c *Cluster) isEmptyNameServer(ctx context.Context, addr string) bool {

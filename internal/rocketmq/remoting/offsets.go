@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/bluegreen-go/bluegreen/internal/message"
 )
 
 // QueryOffset returns the offset that a group has committed for a queue. ok is false if it has not
@@ -37,7 +39,7 @@ func (c *Cluster) HasOffset(ctx context.Context, group string, q Queue) (bool, e
 		err = json.Unmarshal(quoteNumericKeys(answer.Body), &body)
 	}
 	if err != nil {
-		return false, fmt.Errorf("failed to read the offsets of group %s: %w", group, err)
+		return false, textOffsetsUnread.NewError(group, err)
 	}
 	_, ok = body.Offsets[q.Topic+"@"+group][q.ID]
 	return ok, nil
@@ -56,7 +58,7 @@ func (c *Cluster) queryOffset(ctx context.Context, group string, q Queue, fields
 		return 0, false, nil
 	}
 	if err != nil {
-		return 0, false, fmt.Errorf("failed to read the offset of group %s: %w", group, err)
+		return 0, false, textOffsetUnread.NewError(group, err)
 	}
 	return answer.Number("offset"), true, nil
 }
@@ -67,7 +69,7 @@ func (c *Cluster) queryOffset(ctx context.Context, group string, q Queue, fields
 func (c *Cluster) CommitOffset(ctx context.Context, group string, q Queue, offset int64) error {
 	_, err := c.callForQueue(ctx, q, ReqUpdateConsumerOffset, map[string]string{"consumerGroup": group, "commitOffset": strconv.FormatInt(offset, 10)})
 	if HasCode(err, CodeGroupMissing) {
-		err = fmt.Errorf("%w: %w", ErrNoGroup, err)
+		err = message.Because.NewError(ErrNoGroup, err)
 	}
 	if err != nil {
 		return fmt.Errorf("commit offset %d of group %s: %w", offset, group, err)
@@ -106,12 +108,12 @@ func (c *Cluster) Backlog(ctx context.Context, group string, topics ...string) (
 			continue
 		}
 		if err != nil {
-			return 0, fmt.Errorf("failed to read the backlog of group %s: %w", group, err)
+			return 0, textBacklogUnread.NewError(group, err)
 		}
 		for _, q := range route.Queues {
 			n, err := c.queueBacklog(ctx, group, q)
 			if err != nil {
-				return 0, fmt.Errorf("failed to read the backlog of group %s: %w", group, err)
+				return 0, textBacklogUnread.NewError(group, err)
 			}
 			sum += n
 		}
@@ -183,7 +185,7 @@ func (c *Cluster) TopicsOfGroup(ctx context.Context, b Broker, group string) (to
 		err = json.Unmarshal(quoteNumericKeys(answer.Body), &body)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("failed to read the offsets of group %s on broker %s: %w", group, b.Name, err)
+		return nil, textBrokerOffsetsUnread.NewError(group, b.Name, err)
 	}
 	for key := range body.Offsets {
 		if topic, ok := strings.CutSuffix(key, "@"+group); ok {

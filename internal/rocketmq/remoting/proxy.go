@@ -37,7 +37,7 @@ func (c *Cluster) listBrokersBehindProxy(ctx context.Context, cluster string) ([
 		}
 	}
 	if err != nil {
-		return nil, fmt.Errorf("failed to list the brokers behind the proxy: %w", err)
+		return nil, textProxyBrokersUnlisted.NewError(err)
 	}
 	return slices.DeleteFunc(route.Brokers, func(b Broker) bool { return cluster != "" && b.Cluster != cluster }), nil
 }
@@ -71,7 +71,7 @@ func (c *Cluster) findUnlistedTopic(ctx context.Context, topic string) (*Route, 
 		}
 	}
 	if len(route.Queues) == 0 {
-		return nil, fmt.Errorf("topic %s: %w", topic, ErrNoTopic)
+		return nil, textAboutTopic.NewError(topic, ErrNoTopic)
 	}
 	return route, nil
 }

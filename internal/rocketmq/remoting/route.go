@@ -3,9 +3,10 @@ package remoting
 import (
 	"cmp"
 	"encoding/json"
-	"errors"
 	"maps"
 	"slices"
+
+	"github.com/bluegreen-go/bluegreen/internal/message"
 )
 
 // Broker is the master of a broker set, or one of [Route.Slaves].
@@ -84,7 +85,7 @@ const masterID = "0"
 // ErrStaticTopic means that the topic is static: its queues have logical numbers and can move
 // between brokers. Go clients treat the numbers as those of the brokers' queues, and miss messages
 // when a queue moves.
-var ErrStaticTopic = errors.New("static topics are not supported by Go clients; use an ordinary topic")
+var ErrStaticTopic = message.DeclareError("broker.static-topic", "static topics are not supported by Go clients; use an ordinary topic")
 
 // parseRoute parses the answer of a name server.
 func parseRoute(topic string, body []byte) (*Route, error) {

@@ -1,7 +1,6 @@
 package condition
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 )
@@ -26,7 +25,7 @@ func newAgentClasses(names []string) (leaf, error) {
 	for _, name := range names {
 		i := slices.Index(Classes, name)
 		if i < 0 {
-			return nil, fmt.Errorf("%q is not a known class of user agents (want %s)", name, strings.Join(Classes, ", "))
+			return nil, textUnknownAgent.NewError(name, strings.Join(Classes, ", "))
 		}
 		a[i] = true
 	}

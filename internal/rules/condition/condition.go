@@ -178,18 +178,18 @@ func (c *Condition) validate(at string, depth int, report Report) {
 	}
 	switch {
 	case depth > maxDepth:
-		report(at, fmt.Errorf("conditions are nested more than %d levels deep", maxDepth))
+		report(at, textTooDeep.NewError(maxDepth))
 		return
 	case len(set) == 0:
-		report(at, fmt.Errorf("the condition has no operator: want one of in, list, prefix, glob, match, number, version, network, agent, percent, thousandths, chance, time, all, any, not"))
+		report(at, textNoOperator.NewError())
 		return
 	case len(set) > 1:
-		report(at, fmt.Errorf("the condition has several operators (%s): use only one, or combine them with all: [{…}, {…}]", strings.Join(names, " and ")))
+		report(at, textSeveralOperators.NewError(strings.Join(names, " and ")))
 		return
 	case set[0].needsAttribute && c.Attribute == "":
-		report(joinFieldPath(at, "attribute"), fmt.Errorf("operator %s requires an attribute", set[0].name))
+		report(joinFieldPath(at, "attribute"), textNeedsAttribute.NewError(set[0].name))
 	case !set[0].needsAttribute && c.Attribute != "":
-		report(joinFieldPath(at, "attribute"), fmt.Errorf("operator %s takes no attribute", set[0].name))
+		report(joinFieldPath(at, "attribute"), textTakesNoAttribute.NewError(set[0].name))
 	}
 	if _, err := (&Compiler{}).compileLeaf(c); err != nil {
 		report(joinFieldPath(at, set[0].name), err)

@@ -1,11 +1,12 @@
 package condition
 
 import (
-	"fmt"
 	"net/netip"
 	"reflect"
 	"slices"
 	"strings"
+
+	"github.com/bluegreen-go/bluegreen/internal/message"
 )
 
 // Implies reports whether every request that matches all of these conditions also matches all of
@@ -118,9 +119,9 @@ func (p implicationChecker) countMatches(c *Condition, values []string) (yes int
 	return yes, true
 }
 
-// Never returns the reason why no request can match all of these conditions. It returns "" if a
+// Never returns the reason why no request can match all of these conditions. It returns the zero message if a
 // request may match, or if Never cannot decide.
-func Never(when []Condition) string {
+func Never(when []Condition) message.Message {
 	p, flat := implicationChecker{}, []*Condition(nil)
 	for i := range when {
 		flat = conjuncts(&when[i], flat)
@@ -128,14 +129,14 @@ func Never(when []Condition) string {
 	for i, a := range flat {
 		for _, b := range flat[i+1:] {
 			if p.excludes(a, b) || p.excludes(b, a) {
-				return fmt.Sprintf("conditions %q and %q cannot both be true", a, b)
+				return textContradiction.New(a, b)
 			}
 		}
-		if len(a.Any) > 0 && !slices.ContainsFunc(a.Any, func(k Condition) bool { return Never([]Condition{k}) == "" }) {
-			return fmt.Sprintf("none of the conditions %q can be true", a.Any)
+		if len(a.Any) > 0 && !slices.ContainsFunc(a.Any, func(k Condition) bool { return Never([]Condition{k}).IsZero() }) {
+			return textNoneTrue.New(a.Any)
 		}
 	}
-	return ""
+	return message.Message{}
 }
 
 // conjuncts returns the conditions that must all match if c matches.

@@ -59,7 +59,7 @@ func TestNeverDetectsUnsatisfiableConditions(t *testing.T) {
 		"{all: [{attribute: a, in: [x]}, {attribute: a, list: friends}, {chance: 1}]}":            false,
 		"{all: [{attribute: a, percent: 1}, {attribute: a, in: [x]}, {attribute: a, glob: '*'}]}": false,
 	} {
-		if got := Never([]Condition{parseCondition(t, text)}); (got != "") != never {
+		if got := Never([]Condition{parseCondition(t, text)}); got.IsZero() == never {
 			t.Errorf("%s: %q, want one: %v", text, got, never)
 		}
 	}
@@ -128,7 +128,7 @@ func TestImpliesAndNeverAreSound(t *testing.T) {
 		these, others := make([][]bool, len(conditions)), make([][]bool, len(conditions))
 		for i, c := range conditions {
 			these[i], others[i] = meets(c, "one rule"), meets(c, "another")
-			if why := Never([]Condition{c}); why != "" {
+			if why := Never([]Condition{c}); !why.IsZero() {
 				if never++; slices.Contains(these[i], true) {
 					t.Fatalf("%+v holds, but: %s", c, why)
 				}
@@ -136,7 +136,7 @@ func TestImpliesAndNeverAreSound(t *testing.T) {
 		}
 		for i, x := range conditions {
 			for j, y := range conditions {
-				if why := Never([]Condition{x, y}); why != "" {
+				if why := Never([]Condition{x, y}); !why.IsZero() {
 					never++
 					for k := range requests {
 						if these[i][k] && these[j][k] {

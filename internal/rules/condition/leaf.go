@@ -1,8 +1,6 @@
 package condition
 
 import (
-	"errors"
-	"fmt"
 	"math"
 	"net/netip"
 	"path"
@@ -13,6 +11,8 @@ import (
 
 	"github.com/twmb/murmur3"
 	"golang.org/x/mod/semver"
+
+	"github.com/bluegreen-go/bluegreen/internal/message"
 )
 
 // Answer is the result of a condition for a request.
@@ -78,7 +78,7 @@ func (c *Compiler) compileLeaf(q *Condition) (leaf, error) {
 
 func checkRange(n, most int) error {
 	if n < 1 || n > most {
-		return fmt.Errorf("%d is out of range (want 1 to %d)", n, most)
+		return textOutOfRange.NewError(n, 1, most)
 	}
 	return nil
 }
@@ -97,7 +97,7 @@ func Salt(text string) uint32 { return murmur3.StringSum32(text) }
 func basisPoints(percent float64) (uint32, error) {
 	exact := math.Round(percent * 100)
 	if !(percent > 0 && percent <= 100) || math.Abs(percent*100-exact) > 1e-6 {
-		return 0, fmt.Errorf("invalid percentage %v: want more than 0 and at most 100, with at most two decimals", percent)
+		return 0, textBadPercentage.NewError(percent)
 	}
 	return uint32(exact), nil
 }
@@ -181,7 +181,7 @@ func (p regexpLeaf) evaluate(v string) Answer { return answerOf(p.MatchString(v)
 func newRegexpLeaf(text string) (leaf, error) {
 	re, err := regexp.Compile(text)
 	if err != nil {
-		return nil, fmt.Errorf("%w (only RE2 syntax is supported: no look-around or back-references)", err)
+		return nil, textBadRegexp.NewError(err)
 	}
 	return regexpLeaf{re}, nil
 }
@@ -215,7 +215,7 @@ func isNumber(v string) bool {
 	return digits > 0 && digits <= 64 && points <= 1
 }
 
-var errEmptyRange = errors.New("the range is empty: set 'from', 'below' or both; 'from' must be less than 'below'")
+var errEmptyRange = message.DeclareError("rules.empty-range", "the range is empty: set 'from', 'below' or both; 'from' must be less than 'below'")
 
 func newNumberRange(b *Between) (leaf, error) {
 	n := numberRange{math.Inf(-1), math.Inf(1)}
@@ -227,7 +227,7 @@ func newNumberRange(b *Between) (leaf, error) {
 			continue
 		}
 		if !isNumber(end.text) {
-			return nil, fmt.Errorf("%q is not a number", end.text)
+			return nil, textNotNumber.NewError(end.text)
 		}
 		*end.into, _ = strconv.ParseFloat(end.text, 64)
 	}
@@ -262,7 +262,7 @@ func newVersionRange(b *Between) (leaf, error) {
 			*end = "v" + *end
 		}
 		if !semver.IsValid(*end) {
-			return nil, fmt.Errorf("%q is not a version such as 2.3.0", strings.TrimPrefix(*end, "v"))
+			return nil, textNotVersion.NewError(strings.TrimPrefix(*end, "v"))
 		}
 	}
 	if *b == (Between{}) || n.lowerBound != "" && n.upperBound != "" && semver.Compare(n.lowerBound, n.upperBound) >= 0 {
@@ -290,7 +290,7 @@ func newNetworksLeaf(texts []string) (leaf, error) {
 			return nil, err
 		}
 		if p != p.Masked() {
-			return nil, fmt.Errorf("%s has bits set beyond its prefix length: want %s", p, p.Masked())
+			return nil, textBadNetwork.NewError(p, p.Masked())
 		}
 		all = append(all, p)
 	}

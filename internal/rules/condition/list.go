@@ -17,6 +17,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/bluegreen-go/bluegreen/internal/input/value"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 )
 
 // Limits of a list.
@@ -32,8 +33,8 @@ const APIVersion = "bluegreen/v1"
 
 // Errors of lists.
 var (
-	ErrTooLarge = errors.New("list is too large")
-	ErrList     = errors.New("invalid list")
+	ErrTooLarge = message.DeclareError("rules.list-too-large", "list is too large")
+	ErrList     = message.DeclareError("rules.list-invalid", "invalid list")
 )
 
 // Header contains the metadata of a list.
@@ -59,7 +60,7 @@ var listNamePattern = regexp.MustCompile(`^[a-z0-9][a-z0-9._-]{0,63}$`)
 
 func checkName(s string) error {
 	if !listNamePattern.MatchString(s) {
-		return fmt.Errorf("bad name %q: %v (want %s)", s, value.FlawOf(s, listNamePattern), listNamePattern)
+		return textBadName.NewError(s, value.FlawOf(s, listNamePattern), listNamePattern)
 	}
 	return nil
 }
@@ -69,7 +70,7 @@ func checkName(s string) error {
 // the line number.
 func NewList(h Header, ids string) (*List, error) {
 	if n := firstLineWithHashSignInID(ids); n > 0 {
-		return nil, fmt.Errorf("%w: line %d: an id must not contain #; to start a comment, put a space before the #", ErrList, n)
+		return nil, textListComment.NewError(ErrList, n)
 	}
 	return newList(h, ids)
 }
@@ -94,10 +95,10 @@ func firstLineWithHashSignInID(ids string) (n int) {
 // processes have the same list.
 func newList(h Header, ids string) (*List, error) {
 	if err := checkName(h.Name); err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrList, err)
+		return nil, message.Because.NewError(ErrList, err)
 	}
 	if len(ids) > maxListBytes {
-		return nil, fmt.Errorf("%w: %d bytes (limit %d)", ErrTooLarge, len(ids), maxListBytes)
+		return nil, textSizeAndLimit.NewError(ErrTooLarge, len(ids), maxListBytes)
 	}
 	size := 16
 	for size < 2*strings.Count(ids, "\n") && size < 2*MaxIDs {
@@ -116,14 +117,14 @@ func newList(h Header, ids string) (*List, error) {
 			continue
 		}
 		if len(line) > maxIDBytes {
-			return nil, fmt.Errorf("%w: line %d: the id is %d bytes long (limit %d)", ErrList, n, len(line), maxIDBytes)
+			return nil, textListLongID.NewError(ErrList, n, len(line), maxIDBytes)
 		}
 		at := l.find(text.String(), line)
 		if l.hashTable[at] != 0 {
 			continue
 		}
 		if l.IDs == MaxIDs {
-			return nil, fmt.Errorf("%w: line %d: more than %d ids", ErrTooLarge, n, MaxIDs)
+			return nil, textListManyIDs.NewError(ErrTooLarge, n, MaxIDs)
 		}
 		l.hashTable[at] = uint32(text.Len()) + 1
 		l.IDs++
@@ -193,7 +194,7 @@ func (l *List) Document() (string, error) {
 		return "", err
 	}
 	if b.Len() > MaxDocument {
-		return "", fmt.Errorf("%w: %d ids take %d bytes after compression (limit %d); split the list", ErrTooLarge, l.IDs, b.Len(), MaxDocument)
+		return "", textListCompressed.NewError(ErrTooLarge, l.IDs, b.Len(), MaxDocument)
 	}
 	return b.String(), nil
 }
@@ -206,26 +207,26 @@ func ParseList(doc string) (_ *List, err error) {
 		}
 	}()
 	if len(doc) > MaxDocument {
-		return nil, fmt.Errorf("%w: %d bytes (limit %d)", ErrTooLarge, len(doc), MaxDocument)
+		return nil, textSizeAndLimit.NewError(ErrTooLarge, len(doc), MaxDocument)
 	}
 	head, packed, ok := strings.Cut(doc, "\n"+headerSeparator)
 	if !ok || len(head) > 4<<10 {
-		return nil, fmt.Errorf("%w: the separator line --- is missing after the header", ErrList)
+		return nil, textListSeparator.NewError(ErrList)
 	}
 	var h Header
 	if err := yaml.Unmarshal([]byte(head), &h); err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrList, err)
+		return nil, message.Because.NewError(ErrList, err)
 	}
 	if h.APIVersion != APIVersion || h.Revision <= 0 {
-		return nil, fmt.Errorf("%w: got apiVersion %q and revision %d, want apiVersion %s and a revision above 0", ErrList, h.APIVersion, h.Revision, APIVersion)
+		return nil, textListHeader.NewError(ErrList, h.APIVersion, h.Revision, APIVersion)
 	}
 	unpack, err := gzip.NewReader(base64.NewDecoder(base64.StdEncoding, strings.NewReader(packed)))
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrList, err)
+		return nil, message.Because.NewError(ErrList, err)
 	}
 	var ids strings.Builder
 	if _, err := io.Copy(&ids, io.LimitReader(unpack, maxListBytes+1)); err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrList, err)
+		return nil, message.Because.NewError(ErrList, err)
 	}
 	return newList(h, ids.String())
 }

@@ -1,7 +1,6 @@
 package condition
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -58,7 +57,7 @@ func (w *Window) compile() (*compiledWindow, error) {
 	for _, d := range w.Days {
 		i := slices.Index(Days, strings.ToLower(d))
 		if i < 0 {
-			return nil, fmt.Errorf("unknown day %q (want %s)", d, strings.Join(Days, ", "))
+			return nil, textUnknownDay.NewError(d, strings.Join(Days, ", "))
 		}
 		h.days[i] = true
 	}
@@ -70,7 +69,7 @@ func (w *Window) compile() (*compiledWindow, error) {
 		return nil, err
 	}
 	if h.startMinute == h.endMinute {
-		return nil, fmt.Errorf("the time window is empty: 'from' and 'to' are both %s", w.From)
+		return nil, textEmptyWindow.NewError(w.From)
 	}
 	if zone, err := time.LoadLocation(w.Zone); err == nil {
 		h.zone = zone
@@ -82,7 +81,7 @@ func (w *Window) compile() (*compiledWindow, error) {
 func parseTimeOfDay(text string) (int, error) {
 	t, err := time.Parse("15:04", text)
 	if err != nil {
-		return 0, fmt.Errorf("%q is not a time of day such as 09:00", text)
+		return 0, textNotTimeOfDay.NewError(text)
 	}
 	return t.Hour()*60 + t.Minute(), nil
 }

@@ -1,16 +1,16 @@
 package follow
 
 import (
-	"errors"
-	"fmt"
 	"time"
+
+	"github.com/bluegreen-go/bluegreen/internal/message"
 )
 
 // Errors of documents that must not replace the last good one. Package sdk exports them.
 var (
-	ErrOlderRevision = errors.New("the document's revision is older than the revision in use")
-	ErrSameRevision  = errors.New("the document has changed without a new revision")
-	ErrGone          = errors.New("the document is missing")
+	ErrOlderRevision = message.DeclareError("report.older-revision", "the document's revision is older than the revision in use")
+	ErrSameRevision  = message.DeclareError("report.same-revision", "the document has changed without a new revision")
+	ErrGone          = message.DeclareError("report.missing", "the document is missing")
 )
 
 // Next returns the version to follow after a document has changed to text. good is the last good
@@ -20,7 +20,7 @@ func Next[T any](good *T, goodText, text string, parse func(string) (*T, error),
 	case text == "" && good == nil:
 		return nil, ErrGone
 	case text == "":
-		return nil, fmt.Errorf("%w; keeping revision %d", ErrGone, revision(good))
+		return nil, textGone.NewError(ErrGone, revision(good))
 	case good != nil && text == goodText:
 		return good, nil
 	}
@@ -38,9 +38,9 @@ func Next[T any](good *T, goodText, text string, parse func(string) (*T, error),
 func CheckRevision(have, got int64) error {
 	switch {
 	case got < have:
-		return fmt.Errorf("%w (got %d, using %d); publish it again with a higher revision", ErrOlderRevision, got, have)
+		return textGotRevision.NewError(ErrOlderRevision, got, have)
 	case got == have:
-		return fmt.Errorf("%w (still %d); publish it again with a higher revision", ErrSameRevision, got)
+		return textStillRevision.NewError(ErrSameRevision, got)
 	}
 	return nil
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -28,14 +27,14 @@ func Check(ctx context.Context, line string) error {
 	}
 	if strings.Contains(words[0], "/") {
 		if _, err := exec.LookPath(words[0]); err != nil {
-			return fmt.Errorf("%s cannot be executed: %w", words[0], errors.Unwrap(err))
+			return textScriptUnusable.NewError(words[0], errors.Unwrap(err))
 		}
 	} else if err := (Command{Line: "command -v " + words[0]}).Run(ctx); err != nil { // the shell also knows its own commands
-		return cmp.Or(context.Cause(ctx), fmt.Errorf("the program %s is not in PATH", words[0]))
+		return cmp.Or(context.Cause(ctx), textProgramMissing.NewError(words[0]))
 	}
 	if len(words) > 1 && slices.Contains(interpreters, filepath.Base(words[0])) && plainWord.MatchString(words[1]) {
 		if _, err := os.Stat(words[1]); err != nil {
-			return fmt.Errorf("the script is missing: %w", err)
+			return textScriptMissing.NewError(err)
 		}
 	}
 	return nil

@@ -4,7 +4,6 @@ package shell
 
 import (
 	"errors"
-	"fmt"
 	"io"
 	"os"
 	"os/exec"
@@ -63,7 +62,7 @@ func (p outputPipe) wait() error {
 	reader := exec.Command("sh", "-c", "cat <&3 &")
 	reader.Dir, reader.ExtraFiles, reader.SysProcAttr = "/", []*os.File{p.r}, &syscall.SysProcAttr{Setsid: true}
 	if err := reader.Run(); err != nil {
-		return fmt.Errorf("cannot keep the output of a background process open; redirect it to a file: %w", err)
+		return textOutputClosed.NewError(err)
 	}
 	return nil
 }

@@ -1,13 +1,14 @@
 package shell
 
 import (
-	"fmt"
 	"io"
 	"os"
 	"path/filepath"
 	"regexp"
 	"runtime"
 	"strings"
+
+	"github.com/bluegreen-go/bluegreen/internal/message"
 )
 
 // maxInspectedBytes is how much of a script is searched for the cause of a failure.
@@ -48,9 +49,9 @@ func CheckScript(line string) error {
 	switch firstLine, _, _ := strings.Cut(s.text, "\n"); {
 	case runtime.GOOS == "windows":
 	case s.lacksRunBit:
-		return fmt.Errorf("%s is not executable; run chmod +x %[1]s, and commit that", s.path)
+		return textScriptNotExecutable.NewError(s.path, s.path)
 	case strings.HasSuffix(firstLine, "\r"):
-		return fmt.Errorf("%s has Windows line ends (CRLF); convert them to LF", s.path)
+		return textScriptCRLF.NewError(s.path)
 	}
 	return nil
 }
@@ -61,10 +62,10 @@ var question = regexp.MustCompile(`(?m)(^|;|&&)\s*read\s[^<\n]*$|/dev/tty\b`)
 // explainFailure adds the causes that a shell reports badly or not at all.
 func (c Command) explainFailure(err error) error {
 	if cause := CheckScript(c.Line); cause != nil {
-		return fmt.Errorf("%w (%w)", err, cause)
+		return message.WithDetail.NewError(err, cause)
 	}
 	if len(c.Stdin) == 0 && question.MatchString(c.Line+"\n"+findScript(c.Line).text) {
-		return fmt.Errorf("%w (the script may ask for input, but its input is empty and it has no terminal; make it run without questions)", err)
+		return textScriptAsks.NewError(err)
 	}
 	return err
 }

@@ -49,7 +49,7 @@ func RunRefusals(t *testing.T, server constant.ServerConfig, username, password 
 	t.Run("above the limit", func(t *testing.T) {
 		for name, request := range connect(t, username, password) {
 			refused := awaitRefusal(t, name, request)
-			if refused.Code != http.StatusServiceUnavailable || !strings.HasPrefix(refused.Message, "Tps Flow restricted:tps over limit :") {
+			if refused.Code != http.StatusServiceUnavailable || !strings.HasPrefix(refused.Text.String(), "Tps Flow restricted:tps over limit :") {
 				t.Errorf("%s: got %+v, want code 503 for the rate limit", name, *refused)
 			}
 			eventually.NoError(t, name+" is accepted again", request)

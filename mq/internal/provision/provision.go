@@ -68,7 +68,7 @@ func (g Groups) CopySettings(ctx context.Context, subs ...mq.Subscription) error
 			return err
 		}
 		if len(missing) > 0 {
-			return fmt.Errorf("%w: %s on broker %s", mq.ErrNoGroup, sub.Group, missing[0].Name)
+			return textGroupOnBroker.NewError(mq.ErrNoGroup, sub.Group, missing[0].Name)
 		}
 		blue, green := mq.GroupOf(sub.Group, sdk.Blue), mq.GroupOf(sub.Group, sdk.Green)
 		if err := remoting.CheckGroupName(green); err != nil { // the longer name

@@ -132,7 +132,7 @@ func (r *Repairer) createGroups(ctx context.Context, c *brokerCheck, b remoting.
 			r.Log.Info("bluegreen: created a consumer group that a broker lacked", "group", group, "broker", b.Name)
 			_ = r.Cluster.EnsureRetryTopic(ctx, []remoting.Broker{b}, group) // otherwise the first retry creates it
 		case hasAnswered:
-			missing, c.refusal = append(missing, group), "the broker refuses to create it: "+refusal.Reason()
+			missing, c.refusal = append(missing, group), "the broker refuses to create it: "+refusal.Reason().String()
 		case errors.Is(err, errProxy):
 			missing, c.refusal = append(missing, group), errProxy.Error()
 		default:

@@ -6,7 +6,6 @@ package startoffset
 import (
 	"context"
 	"errors"
-	"fmt"
 	"maps"
 	"sync"
 	"time"
@@ -100,7 +99,7 @@ func (p *Pins) Commit(ctx context.Context, isSelected func(remoting.Queue) bool)
 			err = p.cluster.CommitOffset(ctx, p.group, q, end)
 		}
 		if err != nil {
-			errs = append(errs, fmt.Errorf("queue %d of topic %s on broker %s: %w", q.ID, q.Topic, q.Broker, err))
+			errs = append(errs, textAboutQueue.NewError(q.ID, q.Topic, q.Broker, err))
 		}
 	}
 	return errors.Join(errs...)

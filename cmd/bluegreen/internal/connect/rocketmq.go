@@ -59,7 +59,7 @@ func (f *BrokerFlags) Credentials() primitive.Credentials {
 func (f *BrokerFlags) Addresses() ([]string, error) {
 	all, err := remoting.ParseNameServers(f.NameServers)
 	if err != nil {
-		return nil, exit.Usagef("invalid RocketMQ name servers (--name-server, NAMESRV_ADDR): %w", err)
+		return nil, exit.Usagef("%w", textBadNameServers.NewError(err))
 	}
 	return all, nil
 }
@@ -78,7 +78,7 @@ func (f *BrokerFlags) tlsConfig() (*tls.Config, error) {
 		return nil, fmt.Errorf("--mq-tls-ca: %w", err)
 	}
 	if config.RootCAs = x509.NewCertPool(); !config.RootCAs.AppendCertsFromPEM(text) {
-		return nil, fmt.Errorf("--mq-tls-ca: %s contains no certificate in the PEM format", f.caFile)
+		return nil, textNoCertificate.NewError(f.caFile)
 	}
 	return config, nil
 }

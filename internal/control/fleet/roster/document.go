@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/control/store/documents"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -59,31 +60,31 @@ func (p Process) equal(q Process) bool {
 // Validate returns all errors in the roster. [sdk.ReadStrict] calls it.
 func (d *Document) Validate() error {
 	var errs []error
-	bad := func(field, format string, args ...any) {
-		errs = append(errs, &sdk.FieldError{Field: field, Err: fmt.Errorf(format, args...)})
+	bad := func(field string, format message.Format, args ...any) {
+		errs = append(errs, &sdk.FieldError{Field: field, Err: format.NewError(args...)})
 	}
 	if d.APIVersion != sdk.APIVersion {
-		bad("apiVersion", "unsupported version %q; expected %s", d.APIVersion, sdk.APIVersion)
+		bad("apiVersion", textRosterVersion, d.APIVersion, sdk.APIVersion)
 	}
 	if d.Channel == "" {
-		bad("channel", "the channel name is required")
+		bad("channel", textRosterChannel)
 	}
 	if d.Revision < 1 || d.Began < 1 {
-		bad("revision", "the fields revision (%d) and began (%d) must be positive", d.Revision, d.Began)
+		bad("revision", textRosterRevision, d.Revision, d.Began)
 	}
 	for key, list := range d.Processes {
 		if _, _, err := splitKey(key); err != nil {
-			bad("processes", "%q: %v", key, err)
+			bad("processes", textRosterEntry, key, err)
 		}
 		for _, p := range list {
 			if p.Boot == "" {
-				bad("processes", "%s: a process has no boot id", key)
+				bad("processes", textRosterBoot, key)
 			}
 		}
 	}
 	for i, death := range d.Dead {
 		if death.Boot == "" || death.By == "" || death.Reason == "" {
-			bad(fmt.Sprintf("dead[%d]", i), "the fields boot, by and reason are required")
+			bad(fmt.Sprintf("dead[%d]", i), textRosterDead)
 		}
 	}
 	return errors.Join(errs...)
@@ -93,7 +94,7 @@ func (d *Document) Validate() error {
 func splitKey(key string) (service string, color sdk.Color, err error) {
 	i := strings.LastIndexByte(key, '/')
 	if i < 1 {
-		return "", 0, errors.New("expected the form SERVICE/COLOUR")
+		return "", 0, textRosterKey.NewError()
 	}
 	if key[i+1:] == sdk.Neutral.String() {
 		return key[:i], sdk.Neutral, nil
@@ -109,7 +110,7 @@ func Load(ctx context.Context, docs documents.Client, ch *sdk.Channel) (*Documen
 	}
 	text, err := docs.Load(ctx, catalog.Roster+ch.Name)
 	if err != nil {
-		return nil, fmt.Errorf("failed to read the roster of channel %s: %w", ch.Name, err)
+		return nil, textRosterUnread.NewError(ch.Name, err)
 	}
 	kept, err := parse(ch.Name, text)
 	if err != nil || kept == nil || kept.Began > ch.Revision {
@@ -124,10 +125,10 @@ func parse(channel, text string) (*Document, error) {
 	}
 	d := &Document{}
 	if err := sdk.ReadStrict(text, d); err != nil {
-		return nil, fmt.Errorf("invalid roster of channel %s: %w", channel, err)
+		return nil, textInvalidRoster.NewError(channel, err)
 	}
 	if d.Channel != channel {
-		return nil, fmt.Errorf("invalid roster of channel %s: %w: %q", channel, sdk.ErrWrongName, d.Channel)
+		return nil, textRosterName.NewError(channel, sdk.ErrWrongName, d.Channel)
 	}
 	return d, nil
 }

@@ -3,11 +3,11 @@ package roster
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"maps"
 	"slices"
 
 	"github.com/bluegreen-go/bluegreen/internal/control/store/documents"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/report/outcome"
 	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 )
@@ -86,11 +86,11 @@ func (c *PageCache) Complete(ctx context.Context, docs documents.Client, first *
 		id := documents.PageID(catalog.Roster+first.Channel, all.pageCount)
 		text, err := docs.Load(ctx, id)
 		if err = cmp.Or(err, ctx.Err()); err != nil {
-			return nil, fmt.Errorf("failed to read the roster of channel %s: %w", first.Channel, err)
+			return nil, textRosterUnread.NewError(first.Channel, err)
 		}
 		page, err := c.pages.Parse(id, text, func(text string) (*Document, error) { return parse(first.Channel, text) })
 		if err != nil {
-			docs.Warn(err.Error()) // the next write replaces the page
+			docs.Warn(message.OfError(err)) // the next write replaces the page
 			continue
 		}
 		if page == nil || page.Began != first.Began {

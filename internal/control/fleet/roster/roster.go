@@ -7,7 +7,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"maps"
 	"slices"
 	"sync"
@@ -16,6 +15,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/internal/control/fleet"
 	"github.com/bluegreen-go/bluegreen/internal/control/store/documents"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -135,7 +135,7 @@ func (r *Roster) UnexplainedAbsences(reports []sdk.Report) []string {
 
 // Save stores the roster if it has changed. Unless now is set, it does so at most once per
 // saveInterval. It calls warn if it replaces a damaged document.
-func (r *Roster) Save(ctx context.Context, docs documents.Client, ch *sdk.Channel, now bool, warn func(string)) error {
+func (r *Roster) Save(ctx context.Context, docs documents.Client, ch *sdk.Channel, now bool, warn func(message.Message)) error {
 	r.mu.Lock()
 	if r.StartRevision == 0 || !now && time.Since(r.savedAt) < saveInterval {
 		r.mu.Unlock()
@@ -154,7 +154,7 @@ func (r *Roster) Save(ctx context.Context, docs documents.Client, ch *sdk.Channe
 		err = docs.Edit(ctx, documents.PageID(catalog.Roster+ch.Name, i), func(text string) (string, error) {
 			stored, err := parse(ch.Name, text)
 			if err != nil {
-				warn(err.Error() + "; replacing the invalid roster")
+				warn(textRosterReplaced.New(err))
 			}
 			page, err := r.mergePage(ch, stored, i, count)
 			if err != nil || stored != nil && stored.equal(page) {
@@ -168,12 +168,12 @@ func (r *Roster) Save(ctx context.Context, docs documents.Client, ch *sdk.Channe
 	if r.savedAt = time.Now(); err == nil {
 		r.lastSaved = next
 	} else if !errors.Is(err, errOvertaken) {
-		return fmt.Errorf("failed to store the roster of channel %s: %w", ch.Name, err)
+		return textRosterUnwritten.NewError(ch.Name, err)
 	}
 	return nil
 }
 
-var errOvertaken = errors.New("another operator has started a newer release")
+var errOvertaken = message.DeclareError("damage.roster-overtaken", "another operator has started a newer release")
 
 // mergePage merges a stored page, which may be nil, and returns the page that replaces it.
 func (r *Roster) mergePage(ch *sdk.Channel, stored *Document, i, count int) (*Document, error) {

@@ -37,7 +37,7 @@ func (c *Control) parseForm(w http.ResponseWriter, r *http.Request) bool {
 	}
 	err := r.ParseForm()
 	if large, ok := errors.AsType[*http.MaxBytesError](err); ok {
-		c.writer.ShowErrorDetails(w, r, http.StatusRequestEntityTooLarge, pages.Failure{Text: "error.large", Cause: errors.New("the form is larger than the limit of " + value.Size(large.Limit))})
+		c.writer.ShowErrorDetails(w, r, http.StatusRequestEntityTooLarge, pages.Failure{Text: "error.large", Cause: textFormTooLarge.NewError(value.Size(large.Limit))})
 	} else if err != nil {
 		c.writer.ShowErrorDetails(w, r, http.StatusBadRequest, pages.Failure{Text: "error.form", Cause: err})
 	}

@@ -68,7 +68,7 @@ func (h *BeginHandler) newForm(r *http.Request) (b beginForm, last *record.Recor
 	if last != nil {
 		name = last.Release()
 		if !last.State.Over() {
-			return b, last, fmt.Errorf("channel %s: %w: %s", doc.Name, record.ErrRuns, name)
+			return b, last, textChannelDetail.NewError(doc.Name, record.ErrRuns, name)
 		}
 	}
 	b.Release = suggestReleaseName(name, time.Now())

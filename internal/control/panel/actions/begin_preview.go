@@ -2,7 +2,6 @@ package actions
 
 import (
 	"context"
-	"errors"
 	"slices"
 
 	"github.com/bluegreen-go/bluegreen/internal/control/panel/render"
@@ -11,7 +10,6 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/release"
 	"github.com/bluegreen-go/bluegreen/internal/control/status"
 	"github.com/bluegreen-go/bluegreen/internal/input/fields"
-	"github.com/bluegreen-go/bluegreen/internal/message"
 )
 
 // beginPreview is the forecast for a plan.
@@ -43,24 +41,10 @@ func (h *BeginHandler) newPreview(ctx context.Context, p *plan.Plan, text string
 	return &beginPreview{forecast, slices.Concat(found, typoRisks(text)), render.NewServicesView(p.Channel, services)}, nil
 }
 
-var (
-	textWithLineNumber = message.Declare("input.at-line", "line %d: %s")
-	// typoMessages has the message for each value of [fields.Doubt.Format].
-	typoMessages = map[string]message.Format{
-		fields.EmptyListItem:  message.Declare("input.empty-item", fields.EmptyListItem),
-		fields.FullWidthComma: message.Declare("input.full-width-comma", fields.FullWidthComma),
-		fields.FullWidthName:  message.Declare("input.full-width-name", fields.FullWidthName),
-	}
-)
-
 // typoRisks returns a risk for each part of a plan that is valid but probably a mistake.
 func typoRisks(text string) (risks []preview.Risk) {
 	for _, problem := range fields.Doubts(text) {
-		m := message.Text(problem.Err.Error())
-		if d, ok := errors.AsType[*fields.Doubt](problem.Err); ok && typoMessages[d.Format].Code != "" {
-			m = typoMessages[d.Format].New(d.Args...)
-		}
-		risks = append(risks, preview.Risk{Text: textWithLineNumber.New(problem.Line, m)})
+		risks = append(risks, preview.Risk{Text: problem.Message()})
 	}
 	return risks
 }

@@ -13,4 +13,6 @@ var (
 	textNotGiven        = message.Declare("form.not-given", "%s: %w: this panel was not given the deployment of the stored plan; let an admin confirm it on the tab Commands, or run \"bluegreen rollback %s\" where you run apply")
 	textOtherChannel    = message.Declare("form.other-channel", "plan: channel: %q is not the channel of this page (want %s)")
 	textPageOutdated    = message.Declare("form.page-outdated", "channel %s: it is at revision %d, but the page showed revision %d: %w")
+	textChannelDetail   = message.Declare("prefix.channel-detail", "channel %s: %w: %s")
+	textChannelCause    = message.Declare("prefix.channel-cause", "channel %s: %w: %w")
 )

@@ -3,7 +3,6 @@ package actions
 import (
 	"context"
 	"errors"
-	"fmt"
 	"log/slog"
 	"math"
 	"net/http"
@@ -57,7 +56,7 @@ func (h *MoveHandler) readLegalMove(r *http.Request) (m manual.Move, doc store.D
 	m.Kind = manual.Kind(r.PathValue("kind"))
 	last, err := release.NewRunner(h.Store).Get(r.Context(), channel)
 	if err == nil && !last.State.Over() && m.Kind != manual.Lift {
-		return m, doc, fmt.Errorf("channel %s: %w: %w", channel, record.ErrIllegal, errPlannedReleaseRunning)
+		return m, doc, textChannelCause.NewError(channel, record.ErrIllegal, errPlannedReleaseRunning)
 	}
 	if err != nil && !errors.Is(err, record.ErrNoRelease) {
 		return m, doc, err

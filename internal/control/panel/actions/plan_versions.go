@@ -2,7 +2,6 @@ package actions
 
 import (
 	"errors"
-	"fmt"
 	"maps"
 	"reflect"
 	"strings"
@@ -27,7 +26,7 @@ func withVersions(text string, versions map[string]string) (string, error) {
 	}
 	var root yaml.Node
 	if err := yaml.Unmarshal([]byte(text), &root); err != nil {
-		return "", fmt.Errorf("plan: %w", err)
+		return "", message.AboutPlan.NewError(err)
 	}
 	field := findField(findField(root.Content[0], "deploy"), "versions")
 	if field == nil {

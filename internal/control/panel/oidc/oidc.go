@@ -24,6 +24,7 @@ import (
 	"golang.org/x/oauth2"
 
 	"github.com/bluegreen-go/bluegreen/internal/control/panel/auth"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 )
 
 // Config configures a [Provider].
@@ -52,7 +53,7 @@ type Config struct {
 }
 
 // ErrRefused is wrapped by the errors about sign-ins that the provider has not confirmed.
-var ErrRefused = errors.New("sign-in refused")
+var ErrRefused = message.DeclareError("sign-in.refused", "sign-in refused")
 
 // Provider implements [login.Provider]. Create one with [New].
 type Provider struct {
@@ -127,10 +128,10 @@ func (p *Provider) Begin(ctx context.Context) (address, state string, err error)
 func (p *Provider) End(ctx context.Context, query url.Values, state string) (name string, role auth.Role, err error) {
 	secrets := strings.Fields(state)
 	if len(secrets) != 3 || subtle.ConstantTimeCompare([]byte(secrets[0]), []byte(query.Get("state"))) != 1 {
-		return "", auth.NoRole, fmt.Errorf("%w: the sign-in has expired or was started in another browser", ErrRefused)
+		return "", auth.NoRole, textExpired.NewError(ErrRefused)
 	}
 	if said := query.Get("error"); said != "" {
-		return "", auth.NoRole, fmt.Errorf("%w by %s: %s", ErrRefused, p.cfg.Name, strings.TrimSpace(said+" "+query.Get("error_description")))
+		return "", auth.NoRole, textRefusedBy.NewError(ErrRefused, p.cfg.Name, strings.TrimSpace(said+" "+query.Get("error_description")))
 	}
 	from, err := p.discover(ctx)
 	if err != nil {
@@ -139,24 +140,24 @@ func (p *Provider) End(ctx context.Context, query url.Values, state string) (nam
 	ctx = oidc.ClientContext(ctx, p.cfg.Client)
 	token, err := p.oauthConfig(from).Exchange(ctx, query.Get("code"), oauth2.VerifierOption(secrets[2]))
 	if err != nil {
-		return "", auth.NoRole, fmt.Errorf("%w: %w", ErrRefused, err)
+		return "", auth.NoRole, message.Because.NewError(ErrRefused, err)
 	}
 	text, _ := token.Extra("id_token").(string)
 	proof, err := from.Verifier(&oidc.Config{ClientID: p.cfg.ClientID}).Verify(ctx, text)
 	if err != nil {
-		return "", auth.NoRole, fmt.Errorf("%w: %w", ErrRefused, err)
+		return "", auth.NoRole, message.Because.NewError(ErrRefused, err)
 	}
 	if subtle.ConstantTimeCompare([]byte(proof.Nonce), []byte(secrets[1])) != 1 {
-		return "", auth.NoRole, fmt.Errorf("%w: the token belongs to another sign-in", ErrRefused)
+		return "", auth.NoRole, textOtherToken.NewError(ErrRefused)
 	}
 	var claims map[string]any
 	if err := proof.Claims(&claims); err != nil {
-		return "", auth.NoRole, fmt.Errorf("%w: %w", ErrRefused, err)
+		return "", auth.NoRole, message.Because.NewError(ErrRefused, err)
 	}
 	if verifiedEmail(claims) == "" || claims[p.cfg.Claim] == nil {
 		more, err := fetchUserInfo(ctx, from, token, proof.Subject)
 		if role, _ := p.rightsFromClaims(claims); err != nil && role == auth.NoRole {
-			return "", auth.NoRole, fmt.Errorf("%w: the token has no role, and the request to %s for more claims failed: %w", ErrRefused, p.cfg.Name, err)
+			return "", auth.NoRole, textNoClaims.NewError(ErrRefused, p.cfg.Name, err)
 		}
 		maps.Copy(more, claims) // the token is signed, so it wins
 		claims = more
@@ -179,7 +180,7 @@ func fetchUserInfo(ctx context.Context, from *oidc.Provider, token *oauth2.Token
 		return claims, err
 	}
 	if info.Subject != subject {
-		return claims, errors.New("the UserInfo endpoint returned a different user")
+		return claims, textOtherUser.NewError()
 	}
 	if err := info.Claims(&claims); err != nil {
 		return map[string]any{}, err

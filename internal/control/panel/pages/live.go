@@ -2,7 +2,6 @@ package pages
 
 import (
 	"context"
-	"fmt"
 	"html/template"
 	"net/http"
 	"net/url"
@@ -14,6 +13,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/panel/render"
 	"github.com/bluegreen-go/bluegreen/internal/control/panel/state"
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 )
 
 // LiveHandler serves the pages that update by themselves, and their streams of changes.
@@ -67,7 +67,7 @@ func (l *LiveHandler) ShowRelease(w http.ResponseWriter, r *http.Request) {
 			l.Writer.ShowErrorDetails(w, r, http.StatusBadGateway, Failure{Text: "error.nacos", Cause: s.Problem})
 			return
 		}
-		l.Writer.ShowActionError(w, r, fmt.Errorf("channel %s: %w", k.Channel, store.ErrNotFound))
+		l.Writer.ShowActionError(w, r, message.AboutChannel.NewError(k.Channel, store.ErrNotFound))
 		return
 	}
 	l.writePage(w, r, k, s, Layout{Title: k.Channel, NavEntry: render.PageChannels, Channel: k.Channel})

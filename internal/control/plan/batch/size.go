@@ -2,12 +2,11 @@ package batch
 
 import (
 	"encoding/json"
-	"errors"
-	"fmt"
 	"strconv"
 	"strings"
 
 	"github.com/bluegreen-go/bluegreen/internal/input/value"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 )
 
 // Size is a number of processes, or a percentage of the processes of a service. A percentage is
@@ -44,7 +43,7 @@ func (s *Size) UnmarshalText(text []byte) error {
 	number, percent := strings.CutSuffix(strings.TrimSpace(string(text)), "%")
 	n, err := strconv.Atoi(strings.TrimSpace(number))
 	if err != nil || n < 0 || n > maxSize || percent && n > 100 {
-		return fmt.Errorf("%q is not a number of processes (for example 3 or 25%%)", text)
+		return textNotSize.NewError(text)
 	}
 	*s = Size{n, percent}
 	return nil
@@ -73,12 +72,12 @@ func ParseSizes(text string) (Sizes, error) {
 	for _, part := range value.List(text) {
 		var s Size
 		if err := s.UnmarshalText([]byte(part)); err != nil {
-			return nil, fmt.Errorf("sizes: %w, or %s%s", err, doublingKeyword, value.Meant(part, doublingKeyword))
+			return nil, textNotSizes.NewError(err, doublingKeyword, value.Meant(part, doublingKeyword))
 		}
 		all = append(all, s)
 	}
 	if len(all) == 0 {
-		return nil, fmt.Errorf("sizes: %q has no size (for example 1,5,25%%, or %s)", text, doublingKeyword)
+		return nil, textNoSize.NewError(text, doublingKeyword)
 	}
 	return all, all.Validate()
 }
@@ -92,7 +91,7 @@ func (s *Sizes) UnmarshalText(text []byte) (err error) {
 // UnmarshalJSON reads a JSON array. Without this method, package json would accept only a string for UnmarshalText.
 func (s *Sizes) UnmarshalJSON(data []byte) error { return json.Unmarshal(data, (*[]Size)(s)) }
 
-var errEmptyBatch = errors.New("sizes: each batch must have at least one process")
+var errEmptyBatch = message.DeclareError("value.empty-batch", "sizes: each batch must have at least one process")
 
 // Validate returns an error if a batch has no processes.
 func (s Sizes) Validate() error {

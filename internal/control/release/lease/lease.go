@@ -5,7 +5,6 @@ package lease
 import (
 	"context"
 	"crypto/rand"
-	"fmt"
 	"log/slog"
 	"slices"
 	"sync"
@@ -129,7 +128,7 @@ func (l *Lease) parse(text string) (*List, error) {
 		return d, nil
 	}
 	if err := yaml.Unmarshal([]byte(text), d); err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrLost, err)
+		return nil, message.Because.NewError(ErrLost, err)
 	}
 	if d.APIVersion == "" {
 		return nil, ErrLost

@@ -3,7 +3,6 @@ package record
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -80,7 +79,7 @@ func (r *Record) openEnvelope(outer *plan.Plan, s plan.Supplement) (*plan.Plan, 
 		err = yaml.Unmarshal([]byte(text), &e)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("line 1: %w", err)
+		return nil, textFirstLine.NewError(err)
 	}
 	e.Plan = cmp.Or(e.PlanAfter070, e.Plan)
 	inner, err := plan.ParseStored(e.Plan, r.Stage, s)

@@ -29,4 +29,5 @@ var (
 	textRollingBack         = message.Declare("release.rolling-back", "the release is being rolled back")
 	textSecondIsOld         = message.Declare("release.second-is-old", "the second colour does not have the new code")
 	textUnknownInput        = message.Declare("release.unknown-input", "unknown input")
+	textFirstLine           = message.Declare("prefix.first-line", "line 1: %w")
 )

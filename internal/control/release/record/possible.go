@@ -33,7 +33,7 @@ func Possible(rec *Record, st *store.Status) []Input {
 // CheckInput returns an error if the release does not accept an input. st may be nil.
 func (r *Record) CheckInput(in Input, st *store.Status) error {
 	if _, _, err := r.Next(in); err != nil {
-		return fmt.Errorf("release of %s: %w", r.Channel, err)
+		return message.AboutRelease.NewError(r.Channel, err)
 	}
 	switch {
 	case st != nil && in == Abort:

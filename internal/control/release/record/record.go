@@ -222,7 +222,7 @@ func (r *Record) After(c Change, ch *sdk.Channel, now time.Time) (*Record, error
 	}
 	next, code, err := changed.Next(in)
 	if err != nil {
-		return nil, fmt.Errorf("release of %s: %w", r.Channel, err)
+		return nil, message.AboutRelease.NewError(r.Channel, err)
 	}
 	if in == Witness {
 		changed.MarkOriginalsWritten()

@@ -13,6 +13,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/response/monitor"
 	"github.com/bluegreen-go/bluegreen/internal/control/store/documents"
 	"github.com/bluegreen-go/bluegreen/internal/input/value"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -110,7 +111,7 @@ func (r *Record) toStored(planText string) *storedRecord {
 func Parse(channel, text string) (*Record, error) {
 	stored := &storedRecord{}
 	if err := yaml.Unmarshal([]byte(text), stored); err != nil {
-		return nil, fmt.Errorf("release of %s: %w", channel, err)
+		return nil, message.AboutRelease.NewError(channel, err)
 	}
 	r := &stored.Record
 	r.Plan = cmp.Or(stored.PlanAfter070, stored.PlanFor070, stored.LatestPlan, stored.CompletePlan, stored.WrittenPlan, r.Plan)

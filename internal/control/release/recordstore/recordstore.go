@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"log/slog"
 	"time"
 
@@ -13,6 +12,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/release/lease"
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -29,9 +29,9 @@ func (c Client) Load(ctx context.Context, channel string, known *record.Record) 
 	text, err := c.Store.Load(ctx, catalog.Release+channel)
 	switch {
 	case err != nil:
-		return nil, fmt.Errorf("release of %s: %w", channel, err)
+		return nil, message.AboutRelease.NewError(channel, err)
 	case text == "":
-		return nil, fmt.Errorf("channel %s: %w", channel, record.ErrNoRelease)
+		return nil, message.AboutChannel.NewError(channel, record.ErrNoRelease)
 	case known != nil && known.StoredText() == text:
 		return known, nil
 	}
@@ -69,7 +69,7 @@ func (c Client) Save(ctx context.Context, rec *record.Record) error {
 		err = c.Store.Replace(ctx, catalog.Release+rec.Channel, text, rec.StoredText())
 	}
 	if err != nil {
-		return fmt.Errorf("release of %s: %w", rec.Channel, err)
+		return message.AboutRelease.NewError(rec.Channel, err)
 	}
 	rec.SetStoredText(text)
 	return nil

@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/refusal"
 	"github.com/bluegreen-go/bluegreen/internal/wait/pause"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -42,12 +43,12 @@ type Client struct {
 	// never answered, or if its refusal is final.
 	RetryTimeout time.Duration
 	// Warn receives one text for each request that is repeated, and for each damage that blocks no command.
-	Warn func(text string)
+	Warn func(text message.Message)
 }
 
-func (c Client) warnOnce(text string) {
-	if _, isRepeated := c.State.givenWarnings.LoadOrStore(text, true); !isRepeated {
-		c.Warn(text)
+func (c Client) warnOnce(err error) {
+	if _, isRepeated := c.State.givenWarnings.LoadOrStore(err.Error(), true); !isRepeated {
+		c.Warn(message.OfError(err))
 	}
 }
 
@@ -56,7 +57,7 @@ const retryInterval = time.Second
 
 // Retry calls f, which uses the backend, and repeats this while the backend is unavailable. subject
 // names the request in the warning.
-func (c Client) Retry(ctx context.Context, subject string, f func() error) error {
+func (c Client) Retry(ctx context.Context, subject message.Message, f func() error) error {
 	warned := false
 	refusalDelays := refusal.Backoff.Start()
 	for began := time.Now(); ; {
@@ -83,7 +84,7 @@ func (c Client) Retry(ctx context.Context, subject string, f func() error) error
 		}
 		if !warned {
 			warned = true
-			c.Warn(subject + ": trying again: " + err.Error())
+			c.Warn(textRetry.New(subject, err))
 		}
 		if time.Since(began) >= noticeableDelay {
 			reportDelay(ctx, err)
@@ -96,7 +97,7 @@ func (c Client) Retry(ctx context.Context, subject string, f func() error) error
 
 // Load returns a document, or "" if it does not exist.
 func (c Client) Load(ctx context.Context, dataID string) (text string, err error) {
-	err = c.Retry(ctx, dataID, func() error {
+	err = c.Retry(ctx, message.Text(dataID), func() error {
 		text, err = c.Backend.Load(ctx, dataID)
 		return err
 	})
@@ -108,7 +109,7 @@ func (c Client) Load(ctx context.Context, dataID string) (text string, err error
 // response was lost. A retry after other errors is safe, because no other author writes the same
 // content.
 func (c Client) Replace(ctx context.Context, dataID, content, old string) error {
-	return c.Retry(ctx, dataID, func() error {
+	return c.Retry(ctx, message.Text(dataID), func() error {
 		err := c.Backend.Publish(ctx, dataID, content, old)
 		if err == nil {
 			return nil

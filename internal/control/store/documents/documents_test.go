@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -50,7 +51,7 @@ func (b *fakeBackend) Publish(_ context.Context, _, content, old string) error {
 
 func newClient(b Backend) (c Client, warnings *int) {
 	warnings = new(int)
-	return Client{Backend: b, State: &SharedState{}, RetryTimeout: 30 * time.Second, Warn: func(string) { *warnings++ }}, warnings
+	return Client{Backend: b, State: &SharedState{}, RetryTimeout: 30 * time.Second, Warn: func(message.Message) { *warnings++ }}, warnings
 }
 
 func TestRetryRepeatsOnlyTemporaryFailures(t *testing.T) {

@@ -4,13 +4,13 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"time"
 
 	"go.yaml.in/yaml/v3"
 
 	"github.com/bluegreen-go/bluegreen/internal/input/fields"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -49,28 +49,28 @@ type history struct {
 func (c Client) History(ctx context.Context, channel string) ([]Entry, error) {
 	entries, err := LoadHistory(ctx, c.Load, channel)
 	if errors.Is(err, ErrDamagedArchive) {
-		c.warnOnce(err.Error())
+		c.warnOnce(err)
 		return entries, nil
 	}
 	return entries, err
 }
 
 // ErrDamagedHistory means that the main document of a history cannot be parsed.
-var ErrDamagedHistory = errors.New("the document is damaged")
+var ErrDamagedHistory = message.DeclareError("damage.document", "the document is damaged")
 
 // LoadHistory is like [Client.History] with another function that reads documents. If only the archive is
 // unavailable or damaged, it returns the error and the entries of the main document.
 func LoadHistory(ctx context.Context, load func(context.Context, string) (string, error), channel string) ([]Entry, error) {
 	text, err := load(ctx, catalog.History+channel)
 	if err != nil {
-		return nil, fmt.Errorf("failed to read the history of channel %s: %w", channel, err)
+		return nil, textHistoryUnread.NewError(channel, err)
 	}
 	h, err := readHistory(channel, text)
 	if err != nil || !lacksRevisions(h.Entries) {
 		return h.Entries, err
 	}
 	if text, err = load(ctx, archivePrefix+channel); err != nil {
-		return h.Entries, fmt.Errorf("failed to read the older history of channel %s: %w", channel, err)
+		return h.Entries, textArchiveUnread.NewError(channel, err)
 	}
 	archived, err := parseArchive(channel, text)
 	return mergeEntries(h.Entries, archived), err
@@ -79,8 +79,7 @@ func LoadHistory(ctx context.Context, load func(context.Context, string) (string
 func readHistory(channel, text string) (history, error) {
 	h := history{APIVersion: sdk.APIVersion, Channel: channel}
 	if err := yaml.Unmarshal([]byte(text), &h); err != nil {
-		return h, fmt.Errorf("failed to read the history of channel %s: %w: %w; restore %s in the Nacos console, or delete it to begin a new history",
-			channel, ErrDamagedHistory, err, catalog.History+channel)
+		return h, textHistoryBeginAgain.NewError(channel, ErrDamagedHistory, err, catalog.History+channel)
 	}
 	return h, nil
 }
@@ -104,10 +103,10 @@ func (c Client) AddAndArchive(ctx context.Context, name string, entry Entry, sel
 		h.Entries = newestEntries(append(h.Entries, entry))
 		if old := selectOld(h.Entries); len(old) >= archiveBatch {
 			if err := c.writeArchive(ctx, name, h.Entries); errors.Is(err, ErrDamagedArchive) {
-				c.warnOnce(err.Error())
+				c.warnOnce(err)
 			} else if err != nil {
 				if ctx.Err() == nil {
-					c.Warn(fmt.Sprintf("failed to compress the history of channel %s; no revision is lost: %v", name, err))
+					c.Warn(textHistoryUncompressed.New(name, err))
 				}
 			} else {
 				h.Entries = slices.DeleteFunc(slices.Clone(h.Entries), func(e Entry) bool { return slices.ContainsFunc(old, e.hasSameDocument) })

@@ -3,10 +3,9 @@ package documents
 import (
 	"context"
 	"encoding/json"
-	"errors"
-	"fmt"
 	"slices"
 
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 )
 
@@ -44,7 +43,7 @@ func mergeEntries(main, archived []Entry) []Entry {
 }
 
 // ErrDamagedArchive means that the archive of a history cannot be parsed. It blocks no command.
-var ErrDamagedArchive = errors.New("the archive of older revisions is damaged")
+var ErrDamagedArchive = message.DeclareError("damage.archive", "the archive of older revisions is damaged")
 
 // parseArchive returns the entries of a channel's archive. A missing archive has none.
 func parseArchive(channel, text string) (entries []Entry, err error) {
@@ -56,8 +55,7 @@ func parseArchive(channel, text string) (entries []Entry, err error) {
 		err = json.Unmarshal(content, &entries)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("the history of channel %s is incomplete: %w: %w; restore an earlier version of %s in the Nacos console, or delete it to give up these revisions",
-			channel, ErrDamagedArchive, err, archivePrefix+channel)
+		return nil, textHistoryGiveUp.NewError(channel, ErrDamagedArchive, err, archivePrefix+channel)
 	}
 	return entries, nil
 }

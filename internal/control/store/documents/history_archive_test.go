@@ -9,6 +9,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/test/property"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -33,7 +34,7 @@ func (b *mapBackend) Publish(_ context.Context, id, content, old string) error {
 }
 
 func (b *mapBackend) newClient() Client {
-	return Client{Backend: b, State: &SharedState{}, Warn: func(string) {}}
+	return Client{Backend: b, State: &SharedState{}, Warn: func(message.Message) {}}
 }
 
 func entryAt(revision int) Entry {
@@ -87,7 +88,7 @@ func TestMainDocumentOverridesArchive(t *testing.T) {
 func TestDamagedArchiveIsNamedAndKept(t *testing.T) {
 	b := &mapBackend{texts: map[string]string{archivePrefix + "shop": "damaged"}}
 	c, warnings := b.newClient(), []string{}
-	c.Warn = func(text string) { warnings = append(warnings, text) }
+	c.Warn = func(text message.Message) { warnings = append(warnings, text.String()) }
 	const first, last = 10, 16
 	for revision := first; revision <= last; revision++ {
 		if err := c.AddAndArchive(t.Context(), "shop", entryAt(revision), func(all []Entry) []Entry { return all[:len(all)-1] }); err != nil {

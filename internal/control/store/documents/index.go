@@ -2,8 +2,8 @@ package documents
 
 import (
 	"context"
-	"fmt"
 
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -15,7 +15,7 @@ func ParseIndex(text string) (*sdk.Index, error) {
 	}
 	ix, err := sdk.ParseIndex(text)
 	if err != nil {
-		return nil, fmt.Errorf("index: %w", err)
+		return nil, message.AboutIndex.NewError(err)
 	}
 	if ix.Channels == nil {
 		ix.Channels = map[string]int64{}
@@ -46,7 +46,7 @@ func (c Client) UpdateIndex(ctx context.Context, above int64, change func(*sdk.I
 		}
 		ix.Revision = max(ix.Revision, above) + 1
 		if err := ix.Validate(); err != nil {
-			return "", fmt.Errorf("index: %w", err)
+			return "", message.AboutIndex.NewError(err)
 		}
 		return ix.Document()
 	})

@@ -89,9 +89,9 @@ func parseAnswer(status int, body []byte) (Result, error) {
 	case err == nil && answer.Status == "error":
 		return Result{}, fmt.Errorf("%s: %s", answer.ErrorType, answer.Error)
 	case status/100 != 2:
-		return Result{}, fmt.Errorf("the server answers with status %d", status)
+		return Result{}, textErrorStatus.NewError(status)
 	case err != nil || answer.Data.ResultType == "":
-		return Result{}, errors.New("the answer is not the result of a query; check the address of Prometheus")
+		return Result{}, textNotResult.NewError()
 	}
 	result := Result{Warnings: answer.Warnings}
 	switch answer.Data.ResultType {
@@ -102,11 +102,11 @@ func parseAnswer(status int, body []byte) (Result, error) {
 		var vector model.Vector
 		err = json.Unmarshal(answer.Data.Result, &vector)
 		if result.Value = vector; err == nil && slices.Contains(vector, nil) {
-			err = errors.New("a sample is null")
+			err = textNullSample.NewError()
 		}
 	}
 	if err != nil {
-		return Result{}, fmt.Errorf("failed to parse the result of the query: %w", err)
+		return Result{}, textUnparsed.NewError(err)
 	}
 	return result, nil
 }

@@ -124,7 +124,7 @@ func checkServiceNameTypos(ctx context.Context, s *store.Store, lane string, ser
 		if slices.Contains(known, name) || slices.Contains(ix.Lanes[lane].Services, name) {
 			continue
 		}
-		if meant := value.Meant(name, known...); meant != "" {
+		if meant := value.Meant(name, known...); !meant.IsZero() {
 			return exit.Usagef("lane %s: service %q is in no channel and has no process%s If it is a new service, add --new-service", lane, name, meant)
 		}
 	}

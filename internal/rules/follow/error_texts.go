@@ -1,0 +1,10 @@
+package follow
+
+import "github.com/bluegreen-go/bluegreen/internal/message"
+
+// The texts that the panel translates.
+var (
+	textGone          = message.Declare("report.gone", "%w; keeping revision %d")
+	textGotRevision   = message.Declare("report.got-revision", "%w (got %d, using %d); publish it again with a higher revision")
+	textStillRevision = message.Declare("report.still-revision", "%w (still %d); publish it again with a higher revision")
+)
