@@ -11,6 +11,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/exit"
 	"github.com/bluegreen-go/bluegreen/internal/control/status"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/wait/pause"
 	"github.com/bluegreen-go/bluegreen/job"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -146,7 +147,7 @@ func TestJobStatusExplainsWhyNoProcessRuns(t *testing.T) {
 		wantText := func(want ...string) {
 			t.Helper()
 			s := w.status("order", "settle")
-			got := strings.Join(s.Nobody, "\n")
+			got := message.Join(s.Nobody...).String()
 			for _, text := range want {
 				if !strings.Contains(got, text) {
 					t.Errorf("got %q, want %q", got, text)

@@ -68,7 +68,7 @@ func testMigrationWaitsForDelayedMessages(t *testing.T, names []string) {
 		handover.WithObserver(func(e handover.Event) {
 			if w, ok := e.(handover.Waiting); ok {
 				for _, h := range w.Holds {
-					held.CompareAndSwap(false, h.Group == "later__blue" && strings.Contains(h.Detail, " delayed"))
+					held.CompareAndSwap(false, h.Group == "later__blue" && strings.Contains(h.Detail.String(), " delayed"))
 				}
 			}
 		}))

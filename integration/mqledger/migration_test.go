@@ -139,7 +139,7 @@ func (w *testSubscriber) startPlainConsumer() *plainConsumer {
 // isNamedInBlockers reports whether any of the blockers names the old binary.
 func (o *plainConsumer) isNamedInBlockers(holds []handover.Hold) bool {
 	return slices.ContainsFunc(holds, func(h handover.Hold) bool {
-		return h.Group == ordersSubscription.Group && strings.Contains(h.Detail, plainConsumerInstanceName) && strings.Contains(h.Detail, "without the SDK")
+		return h.Group == ordersSubscription.Group && strings.Contains(h.Detail.String(), plainConsumerInstanceName) && strings.Contains(h.Detail.String(), "without the SDK")
 	})
 }
 

@@ -18,6 +18,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/panel"
 	"github.com/bluegreen-go/bluegreen/internal/control/panel/state"
 	"github.com/bluegreen-go/bluegreen/internal/control/status"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
@@ -37,7 +38,7 @@ func sampleDataOptions() []panel.Option {
 		panel.WithJobs(func(context.Context) ([]status.Job, error) {
 			return []status.Job{
 				{Service: "payment", Job: "settle", Schedule: "0 */5 * * * *", Colors: []status.JobColor{{Color: sdk.Green, Processes: 2, Runs: true}, {Color: sdk.Blue, Processes: 2}}, Items: []status.JobItem{{State: status.ItemRunning}, {}}},
-				{Service: "order", Job: "expire", Schedule: "@hourly", Nobody: []string{"ann holds it: stocktaking"}},
+				{Service: "order", Job: "expire", Schedule: "@hourly", Nobody: []message.Message{message.Text("ann holds it: stocktaking")}},
 			}, nil
 		}),
 		panel.WithTraffic(func(context.Context) (state.Traffic, error) {

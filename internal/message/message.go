@@ -50,10 +50,9 @@ func (m Message) Translate(formats map[string]string) (text string, ok bool) {
 }
 
 var (
-	blueFormat      = Declare("blue", "blue")
-	greenFormat     = Declare("green", "green")
-	semicolonFormat = Declare("list", "%s; %s")
-	commaFormat     = Declare("enumeration", "%s, %s")
+	blueFormat  = Declare("blue", "blue")
+	greenFormat = Declare("green", "green")
+	commaFormat = Declare("enumeration", "%s, %s")
 )
 
 // Color returns the name of a colour as a message. color is an sdk.Color, which this package cannot import.
@@ -69,7 +68,7 @@ func Color(color fmt.Stringer) Message {
 }
 
 // Join returns the messages as one, separated by semicolons. It skips zero messages.
-func Join(messages ...Message) Message { return joinMessages(semicolonFormat, messages) }
+func Join(messages ...Message) Message { return joinMessages(Semicolon, messages) }
 
 // JoinWithCommas is like [Join], but separates the messages by commas.
 func JoinWithCommas(messages ...Message) Message { return joinMessages(commaFormat, messages) }

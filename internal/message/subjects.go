@@ -20,3 +20,6 @@ var Because = Declare("because", "%w: %w")
 
 // WithDetail is for a cause that is followed by another one in parentheses.
 var WithDetail = Declare("with-detail", "%w (%w)")
+
+// Semicolon is the format with which [Join] joins two messages.
+var Semicolon = Declare("list", "%s; %s")

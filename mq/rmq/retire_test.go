@@ -107,7 +107,9 @@ func (f *testService) runUntilBlocked(step func(*handover.Handover) error, unblo
 	checks := 0
 	err := step(f.handover(handover.WithObserver(func(e handover.Event) {
 		w, _ := e.(handover.Waiting)
-		if slices.ContainsFunc(w.Holds, func(h handover.Hold) bool { return strings.Contains(h.Detail, "broker broker-b is unavailable") }) {
+		if slices.ContainsFunc(w.Holds, func(h handover.Hold) bool {
+			return strings.Contains(h.Detail.String(), "broker broker-b is unavailable")
+		}) {
 			if checks++; checks == 10 {
 				unblock()
 			}
@@ -182,7 +184,7 @@ func TestBrokerDeclaredGoneDoesNotBlock(t *testing.T) {
 	f.migrate()
 	f.server.Brokers()[1].Down(true)
 	status, err := f.handover().Status(t.Context(), checkout)
-	if err != nil || len(status[0].Holds) != 1 || !strings.Contains(status[0].Holds[0].Detail, "--gone-broker broker-b") {
+	if err != nil || len(status[0].Holds) != 1 || !strings.Contains(status[0].Holds[0].Detail.String(), "--gone-broker broker-b") {
 		t.Errorf("got %+v, %v; want broker-b as the blocker", status, err)
 	}
 	must(t, f.retire(f.handover(handover.WithGoneBrokers("broker-b"))))

@@ -40,7 +40,7 @@ func TestJobsListsEachJobOrItsError(t *testing.T) {
 		if j := all[0]; j.Service != "order" || j.Job != "settle" || len(j.Items) != 3 || j.LastFire().IsZero() || len(j.Members) != 1 || !j.Members[0].Runs || len(j.Nobody) != 0 {
 			t.Errorf("got %+v", j)
 		}
-		if j := all[1]; j.Job != "gone" || j.Error == "" {
+		if j := all[1]; j.Job != "gone" || j.Error.IsZero() {
 			t.Errorf("a job that no process has: got %+v", j)
 		}
 		broken := errors.New("no rules")

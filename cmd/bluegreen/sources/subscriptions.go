@@ -3,7 +3,6 @@ package sources
 import (
 	"context"
 	"errors"
-	"strings"
 	"sync"
 
 	"github.com/bluegreen-go/bluegreen/internal/control/panel/state"
@@ -97,11 +96,11 @@ func viewOfSubscription(s *handover.Status) state.Subscription {
 			out.Base = g
 		}
 	}
-	var problems []string
+	var problems []message.Message
 	for _, h := range s.Holds {
-		problems = append(problems, h.String())
+		problems = append(problems, h.Message())
 	}
-	out.Problem = strings.Join(problems, "; ")
+	out.Problem = message.Join(problems...)
 	return out
 }
 

@@ -9,7 +9,9 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/internal/control/panel/state"
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/rocketmq/handover"
+	"github.com/bluegreen-go/bluegreen/internal/test/messagetest"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -22,14 +24,18 @@ func TestSubscriptionIsConvertedForThePanel(t *testing.T) {
 			{Name: "stock__blue", Color: sdk.Blue, Missing: []string{"broker-a"}, Queues: []handover.Queue{{End: 5, Unread: true}}},
 			{Name: "stock__green", Color: sdk.Green, Members: []handover.Member{{Color: sdk.Green}}},
 		},
-		Holds: []handover.Hold{{Service: "stock", Detail: "a"}, {Service: "stock", Group: "stock__blue", Detail: "b"}},
+		Holds: []handover.Hold{{Service: "stock", Detail: message.Text("a")}, {Service: "stock", Group: "stock__blue", Detail: message.Text("b")}},
 	})
 	want := state.Subscription{
 		Service: "stock", Group: "stock", Topic: "orders", Channel: "checkout", State: state.SubscriptionClosing,
 		Base:    state.ConsumerGroup{Members: sdk.PerColor[int]{Blue: 2}, Neutral: 1, Strangers: 1, Backlog: 2},
 		Green:   state.ConsumerGroup{Members: sdk.PerColor[int]{Green: 1}},
-		Problem: "stock: a; stock, group stock__blue: b",
+		Problem: got.Problem,
 	}
+	if want := "stock: a; stock, group stock__blue: b"; got.Problem.String() != want {
+		t.Errorf("got the problem %q, want %q", got.Problem, want)
+	}
+	messagetest.WantChinese(t, got.Problem, "stock：a；stock，消费组 stock__blue：b")
 	if !reflect.DeepEqual(got, want) {
 		t.Errorf("got  %+v\nwant %+v", got, want)
 	}

@@ -80,5 +80,5 @@ func (d *Deployment) pinningShortage() *Shortage {
 	if !d.hasTaggedImage(d.digests, func(i pods.Image) bool { return i.IsPulledAgain }) {
 		return nil
 	}
-	return &Shortage{Text: "Deployment " + d.Name + " replaces the pods that name their images only by a tag"}
+	return &Shortage{Text: textPinning.New(d.Name)}
 }

@@ -12,12 +12,13 @@ import (
 	"github.com/bluegreen-go/bluegreen/controller/internal/pods"
 	"github.com/bluegreen-go/bluegreen/controller/internal/v1alpha1"
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 // Shortage says why a Deployment does not have its pods.
 type Shortage struct {
-	Text string
+	Text message.Message
 	// Service is set by [View.Shortages] if the Deployment is up to date, and only lacks pods.
 	Service string
 	// IsStuck means that the pods will probably not come without a change.
@@ -47,17 +48,17 @@ func (d *Deployment) Shortage(want int32, version string, readyFor time.Duration
 	if ready >= want && outdated == 0 {
 		return nil
 	}
-	s := &Shortage{Text: fmt.Sprintf("Deployment %s has %d of %d pods ready", d.Name, ready, want)}
+	s := &Shortage{Text: textTooFew.New(d.Name, ready, want)}
 	refusal := slices.IndexFunc(d.Status.Conditions, func(c appsv1.DeploymentCondition) bool {
 		return c.Type == appsv1.DeploymentReplicaFailure && c.Status == corev1.ConditionTrue
 	})
 	switch {
 	case worst != nil:
-		s.Text, s.IsStuck, s.IsDegraded = s.Text+": pod "+worst.Name+": "+worst.Problem, worst.IsStuck, worst.IsBroken && ready > 0 && outdated == 0
+		s.Text, s.IsStuck, s.IsDegraded = textOneIsUnready.New(s.Text, worst.Name, worst.Problem), worst.IsStuck, worst.IsBroken && ready > 0 && outdated == 0
 	case refusal >= 0 && d.Status.ObservedGeneration >= d.Generation: // by a quota or by Pod Security
-		s.Text, s.IsStuck = s.Text+": "+d.Status.Conditions[refusal].Message, true
+		s.Text, s.IsStuck = message.Because.New(s.Text, d.Status.Conditions[refusal].Message), true
 	case outdated > 0:
-		s.Text += fmt.Sprintf(", and %d pods run another version", outdated)
+		s.Text = textOutdated.New(s.Text, outdated)
 	}
 	return s
 }
@@ -70,7 +71,7 @@ func (v *View) Shortages(color sdk.Color, code decision.Code, scale Scale) (all 
 		switch {
 		case d == nil || s.IsAdopting():
 		case code != nil && code[s.Name] != d.Version():
-			all = append(all, Shortage{Text: "Deployment " + d.Name + " is not updated yet"})
+			all = append(all, Shortage{Text: textNotUpdated.New(d.Name)})
 		default:
 			shortage := d.Shortage(s.Replicas(scale).Of(color), d.Version(), 0)
 			if shortage == nil && code != nil {
@@ -84,7 +85,7 @@ func (v *View) Shortages(color sdk.Color, code decision.Code, scale Scale) (all 
 	}
 	for service := range code {
 		if s := v.Services[service]; s == nil || s.Colors.Of(color) == nil {
-			all = append(all, Shortage{Text: fmt.Sprintf("colour %s has no Deployment for service %s yet", color, service)})
+			all = append(all, Shortage{Text: textNoDeployment.New(message.Color(color), service)})
 		}
 	}
 	return all
@@ -177,10 +178,9 @@ func (s *Service) Unreported(color sdk.Color, reports []sdk.Report, accepts func
 		switch {
 		case !p.IsReady:
 		case i < 0:
-			all = append(all, Shortage{Text: fmt.Sprintf("pod %s does not report to Nacos as service %s; add the SDK to the program, or name its service in the pod annotation %s; "+
-				"a program without the SDK must register its colour, and needs the Helm value guard.channels", p.Name, s.Name, v1alpha1.AnnotationService)})
+			all = append(all, Shortage{Text: textNoReport.New(p.Name, s.Name, v1alpha1.AnnotationService)})
 		case !accepts(&reports[i]):
-			all = append(all, Shortage{Text: "pod " + p.Name + " does not follow the rules yet"})
+			all = append(all, Shortage{Text: textNotConverged.New(p.Name)})
 		}
 	}
 	return all

@@ -14,6 +14,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/bluegreen-go/bluegreen/controller/internal/revision"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/message/secret"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -36,7 +37,7 @@ type Pod struct {
 	// ReadyFor is the time since the pod became ready.
 	ReadyFor time.Duration
 	// Problem says why the pod is not ready.
-	Problem string
+	Problem message.Message
 	// IsStuck means that the pod will probably not become ready without a change.
 	IsStuck bool
 	// IsBroken means that the program cannot start or does not stay up. The pod may be ready for a moment.
@@ -83,7 +84,7 @@ func Describe(p *corev1.Pod, deployment string, isNodeUnreachable bool, now time
 		}
 	}
 	if isNodeUnreachable { // the status is outdated
-		out.MayRun, out.Problem = true, "node "+p.Spec.NodeName+" is unreachable, so the pod may still be running"
+		out.MayRun, out.Problem = true, textNodeUnreachable.New(p.Spec.NodeName)
 		return out
 	}
 	if ready := findPodCondition(p, corev1.PodReady); ready.Status == corev1.ConditionTrue && !out.IsTerminating {
@@ -121,20 +122,20 @@ func isFlapping(c corev1.ContainerStatus, now time.Time) bool {
 // setNotReadyProblem sets why the pod is not ready.
 func (out *Pod) setNotReadyProblem(p *corev1.Pod, now time.Time) {
 	if c := findPodCondition(p, corev1.PodScheduled); c.Status == corev1.ConditionFalse {
-		out.Problem, out.IsStuck = joinReasonAndMessage(c.Reason, c.Message), now.Sub(c.LastTransitionTime.Time) > schedulingGracePeriod
+		out.Problem, out.IsStuck = message.Text(joinReasonAndMessage(c.Reason, c.Message)), now.Sub(c.LastTransitionTime.Time) > schedulingGracePeriod
 		return
 	}
-	out.Problem = "starting"
+	out.Problem = textStarting.New()
 	if out.IsStarted {
-		out.Problem = "running, but not ready"
+		out.Problem = textNotReady.New()
 	}
 	for _, c := range slices.Concat(p.Status.InitContainerStatuses, p.Status.ContainerStatuses) {
 		out.HasFailed = out.HasFailed || c.RestartCount > 0 || c.State.Waiting != nil && c.State.Waiting.Reason == "ErrImagePull"
 		if w := c.State.Waiting; w != nil && w.Reason != "PodInitializing" && !out.IsStuck {
-			out.Problem = "container " + c.Name + ": " + joinReasonAndMessage(cmp.Or(w.Reason, "waiting"), w.Message)
+			out.Problem = textContainer.New(c.Name, joinReasonAndMessage(cmp.Or(w.Reason, "waiting"), w.Message))
 			out.IsStuck = slices.Contains(stuckReasons, w.Reason)
 		} else if t := c.State.Terminated; t != nil && t.ExitCode != 0 && !out.IsStuck {
-			out.Problem = "container " + c.Name + " has exited: " + joinReasonAndMessage(t.Reason, t.Message)
+			out.Problem = textExited.New(c.Name, joinReasonAndMessage(t.Reason, t.Message))
 			out.IsStuck = c.RestartCount > 0
 		}
 	}
@@ -143,8 +144,8 @@ func (out *Pod) setNotReadyProblem(p *corev1.Pod, now time.Time) {
 }
 
 // joinReasonAndMessage removes secrets, because the message of a container may be the end of its log.
-func joinReasonAndMessage(reason, message string) string {
-	return strings.TrimSuffix(reason+": "+secret.Hide(message), ": ")
+func joinReasonAndMessage(reason, text string) string {
+	return strings.TrimSuffix(reason+": "+secret.Hide(text), ": ")
 }
 
 func findPodCondition(p *corev1.Pod, kind corev1.PodConditionType) corev1.PodCondition {

@@ -40,7 +40,7 @@ func TestDescribeSaysWhyAPodIsMissingAndWhetherItMayRun(t *testing.T) {
 		{running, false, false, true, "running, but not ready"},
 	} {
 		pod := &corev1.Pod{Spec: corev1.PodSpec{NodeName: "n1", Containers: []corev1.Container{{Name: "app"}}}, Status: c.status}
-		if got := Describe(pod, "order", c.isUnreachable, now); got.Problem != c.problem || got.IsStuck != c.isStuck || got.MayRun != c.mayRun {
+		if got := Describe(pod, "order", c.isUnreachable, now); got.Problem.String() != c.problem || got.IsStuck != c.isStuck || got.MayRun != c.mayRun {
 			t.Errorf("got %+v, want %q, stuck = %v, may run = %v", got, c.problem, c.isStuck, c.mayRun)
 		}
 	}

@@ -104,9 +104,9 @@ func (f *findings) warn(err error) {
 func (f *findings) addShortages(all []cluster.Shortage) {
 	for _, s := range all {
 		if s.IsStuck {
-			f.warnings, f.hasStuckPods = append(f.warnings, s.Text), true
+			f.warnings, f.hasStuckPods = append(f.warnings, s.Text.String()), true
 		} else {
-			f.waits = append(f.waits, s.Text)
+			f.waits = append(f.waits, s.Text.String())
 		}
 	}
 }

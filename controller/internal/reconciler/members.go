@@ -13,6 +13,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/controller/internal/pods"
 	"github.com/bluegreen-go/bluegreen/controller/internal/selection"
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -182,11 +183,11 @@ func (t *template) checkOwnership(reports []sdk.Report) error {
 func (t *template) adoptionShortages(reports []sdk.Report, scale cluster.Scale) (all []cluster.Shortage) {
 	for _, color := range sdk.Colors {
 		if t.service == nil || t.service.Colors.Of(color) == nil {
-			return []cluster.Shortage{{Text: "the colours of " + t.Name + " are being created"}}
+			return []cluster.Shortage{{Text: message.Text("the colours of " + t.Name + " are being created")}}
 		}
 		if s := t.service.Colors.Of(color).Shortage(t.service.Replicas(scale).Of(color), t.snapshot.Version, minReadyTime); s != nil {
 			if s.IsStuck && selection.RepelsOwnPods(&t.Spec.Template) {
-				s.Text += "; spec.template.spec.affinity.podAntiAffinity keeps the colours away from the present pods, so add nodes or lower the replicas until the adoption has ended"
+				s.Text = message.Join(s.Text, message.Text("spec.template.spec.affinity.podAntiAffinity keeps the colours away from the present pods, so add nodes or lower the replicas until the adoption has ended"))
 			}
 			all = append(all, *s)
 		} else {
@@ -212,7 +213,7 @@ func (p *pass) returnTemplates(ctx context.Context) error {
 		}
 		// A tool that prunes changes the Channel first, and then deletes the Deployment.
 		if p.leftAt[s.Name] = cmp.Or(earlier[s.Name], time.Now()); s.Template.Spec.Paused && time.Since(p.leftAt[s.Name]) < p.collectTime() {
-			shortages = append(shortages, cluster.Shortage{Text: "Deployment " + s.TemplateName + " has left the Channel; it runs its own pods after spec.collect, unless it is deleted"})
+			shortages = append(shortages, cluster.Shortage{Text: message.Text("Deployment " + s.TemplateName + " has left the Channel; it runs its own pods after spec.collect, unless it is deleted")})
 			continue
 		}
 		if err := p.scope.ResumeTemplate(ctx, s.Template); err != nil {

@@ -137,7 +137,7 @@ func (t *template) resultOfPods() templateResult {
 	for _, color := range sdk.Colors {
 		d := t.service.Colors.Of(color)
 		if shortage := d.Shortage(min(1, d.Replicas()), d.Version(), 0); shortage != nil && shortage.IsStuck {
-			return templateResult{reasonStopped, shortage.Text}
+			return templateResult{reasonStopped, shortage.Text.String()}
 		} else if shortage != nil {
 			return templateResult{reasonWaiting, "waits for the pods of " + d.Name}
 		}

@@ -10,6 +10,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/controller/internal/cluster"
 	"github.com/bluegreen-go/bluegreen/controller/internal/decision"
 	"github.com/bluegreen-go/bluegreen/controller/internal/session"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -25,7 +26,7 @@ func (p *pass) pauseTemplates(ctx context.Context) error {
 		errs = append(errs, p.scope.PauseTemplate(ctx, s.Template))
 		if n := len(s.Template.Pods); n > 0 && p.state != nil && p.state.IsIdle() {
 			p.isAdopting = true
-			p.addShortages([]cluster.Shortage{{Text: "the pods of " + s.TemplateName + " without a colour are stopping"}})
+			p.addShortages([]cluster.Shortage{{Text: message.Text("the pods of " + s.TemplateName + " without a colour are stopping")}})
 		}
 	}
 	return errors.Join(errs...)

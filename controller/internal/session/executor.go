@@ -2,7 +2,6 @@ package session
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -36,7 +35,10 @@ var errNoPods noPodsError
 
 type noPodsError struct{}
 
-func (noPodsError) Error() string { return "pods are missing" }
+func (e noPodsError) Error() string { return e.Message().String() }
+
+// Message returns the text of the error in the form that the panel translates.
+func (noPodsError) Message() message.Message { return textPodsMissing.New() }
 
 // FailureCause returns the value for [record.Change.Cause].
 func (noPodsError) FailureCause() string { return "no-pods" }
@@ -147,25 +149,25 @@ func (e *executor) Deploy(ctx context.Context, d record.Deployment) error {
 
 // await blocks until check finds no shortage. It returns an error at once if pods are stuck.
 func (e *executor) await(ctx context.Context, check func(*cluster.View, *State) ([]cluster.Shortage, error)) error {
-	reason := "no time was left"
+	reason := textNoTime.New()
 	defer release.ReportWait(ctx, message.Message{})
 	for {
 		shortages, err := e.poll(ctx, check)
 		if i := slices.IndexFunc(shortages, func(s cluster.Shortage) bool { return s.IsStuck }); i >= 0 {
-			return fmt.Errorf("%w: %s", errNoPods, shortages[i].Text)
+			return message.Because.NewError(errNoPods, message.Error(shortages[i].Text, nil))
 		}
 		switch {
 		case err == nil && len(shortages) == 0:
 			return nil
 		case err == nil:
 			reason = shortages[0].Text
-			release.ReportWait(ctx, message.Text(reason))
+			release.ReportWait(ctx, reason)
 		case ctx.Err() == nil:
-			reason = err.Error()
+			reason = message.OfError(err)
 		}
 		select {
 		case <-ctx.Done():
-			return fmt.Errorf("%w: %s: %w", errNoPods, reason, context.Cause(ctx))
+			return message.Because.NewError(errNoPods, message.Because.NewError(message.Error(reason, nil), context.Cause(ctx)))
 		case <-time.After(pollInterval):
 		}
 	}
@@ -181,7 +183,7 @@ func (e *executor) poll(ctx context.Context, check func(*cluster.View, *State) (
 		return nil, err
 	}
 	if s.Progress == nil || s.Channel == nil {
-		return nil, errors.New("the channel or its release is missing in Nacos")
+		return nil, textReleaseMissing.NewError()
 	}
 	return check(v, s)
 }

@@ -2,11 +2,11 @@ package fleet
 
 import (
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/input/value"
 	"github.com/bluegreen-go/bluegreen/internal/message"
+	"github.com/bluegreen-go/bluegreen/internal/message/phrase"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -69,7 +69,11 @@ func appendProblems(detail message.Message, rep *sdk.Report) message.Message {
 	if len(rep.Problems) == 0 {
 		return detail
 	}
-	return msgWithProblems.New(detail, strings.Join(rep.Problems, "; "))
+	problems := make([]message.Message, len(rep.Problems))
+	for i, problem := range rep.Problems {
+		problems[i] = phrase.Problem(problem)
+	}
+	return msgWithProblems.New(detail, message.Join(problems...))
 }
 
 // InFlightBlockers returns the processes that have requests of the colour in flight.

@@ -2,58 +2,15 @@ package fleet
 
 import (
 	"github.com/bluegreen-go/bluegreen/internal/message"
-	"github.com/bluegreen-go/bluegreen/internal/report/wiretext"
+	"github.com/bluegreen-go/bluegreen/internal/message/phrase"
 )
-
-// reportedFormats gives a code to each text of package wiretext. Operators see the text as the
-// process has reported it.
-var reportedFormats = []message.Format{
-	message.Declare("reported.registry-deferred", wiretext.RegistryDeferred),
-	message.Declare("reported.registry-pending", wiretext.RegistryPending),
-	message.Declare("reported.registry-overridden", wiretext.RegistryOverridden),
-	message.Declare("reported.registry-deleting-edit", wiretext.RegistryDeletingEdit),
-	message.Declare("reported.registry-not-owned", wiretext.RegistryNotOwned),
-	message.Declare("reported.registry-throttled", wiretext.RegistryThrottled),
-	message.Declare("reported.registry-login-incomplete", wiretext.RegistryLoginIncomplete),
-	message.Declare("reported.registry-refused", wiretext.RegistryRefused),
-	message.Declare("reported.guard-pending", wiretext.GuardPending),
-	message.Declare("reported.guard-not-checked", wiretext.GuardNotChecked),
-	message.Declare("reported.guard-unread", wiretext.GuardRegistryUnreadable),
-	message.Declare("reported.guard-rule-foreign", wiretext.GuardRuleForeign),
-	message.Declare("reported.guard-rule-unwritten", wiretext.GuardRuleUnwritten),
-	message.Declare("reported.migrations-unread", wiretext.MigrationHistoryNotLoaded),
-	message.Declare("reported.elasticjob-unread", wiretext.ElasticJobTreeNotLoaded),
-	message.Declare("reported.not-subscribed", wiretext.NotSubscribed),
-	message.Declare("reported.group-not-joined", wiretext.GroupNotJoined),
-	message.Declare("reported.broadcasts-behind", wiretext.BroadcastsBehind),
-	message.Declare("reported.worker-not-stopped", wiretext.WorkerNotStopped),
-	message.Declare("reported.worker-not-refreshed", wiretext.WorkerNotRefreshed),
-	message.Declare("reported.worker-not-listed", wiretext.WorkerNotListed),
-	message.Declare("reported.group-not-left", wiretext.GroupNotLeft),
-	message.Declare("reported.job-pending", wiretext.JobPending),
-	message.Declare("reported.still-listed", wiretext.StillListed),
-	message.Declare("reported.no-ready-connection", wiretext.NoReadyConnection),
-	message.Declare("reported.part-panicked", wiretext.PartPanicked),
-}
 
 // DescribeReportedReasons returns one message for the reasons that a process reports for not having
 // converged. An unknown text has no code, and so stays English.
 func DescribeReportedReasons(texts []string) message.Message {
 	reasons := make([]message.Message, len(texts))
 	for i, text := range texts {
-		reasons[i] = recognizeReason(text)
+		reasons[i] = phrase.Blocker(text)
 	}
 	return message.JoinWithCommas(reasons...)
-}
-
-func recognizeReason(text string) message.Message {
-	for _, format := range reportedFormats {
-		switch names, ok := wiretext.Match(format.English, text); {
-		case ok && len(names) == 0:
-			return format.New()
-		case ok:
-			return format.New(names[0])
-		}
-	}
-	return message.Text(text)
 }

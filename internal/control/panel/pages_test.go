@@ -34,11 +34,11 @@ func allDataSourceOptions(name string) []Option {
 	return []Option{
 		WithMessages(func(context.Context) ([]state.Subscription, error) {
 			group := state.ConsumerGroup{Members: sdk.Both(1), Neutral: 1, Strangers: 1, Backlog: 1}
-			return []state.Subscription{{Service: name, Group: name, Topic: name, Channel: name, State: state.SubscriptionColoured, Base: group, Blue: group, Green: group, Problem: name}}, nil
+			return []state.Subscription{{Service: name, Group: name, Topic: name, Channel: name, State: state.SubscriptionColoured, Base: group, Blue: group, Green: group, Problem: message.Text(name)}}, nil
 		}),
 		WithJobs(func(context.Context) ([]status.Job, error) {
 			return []status.Job{{
-				Service: name, Job: name, Schedule: name, Nobody: []string{name}, Error: name,
+				Service: name, Job: name, Schedule: name, Nobody: []message.Message{message.Text(name)}, Error: message.Text(name),
 				Colors: []status.JobColor{{Color: sdk.Blue, Processes: 1}}, Items: []status.JobItem{{State: status.ItemRunning}, {State: status.ItemUnreadable}},
 			}}, nil
 		}),
@@ -50,7 +50,7 @@ func allDataSourceOptions(name string) []Option {
 		}),
 		WithExplain(func(context.Context, status.Question) ([]status.Explanation, error) {
 			return []status.Explanation{{
-				Caller: status.Caller{Service: name, Process: name}, Service: name, CarriedBy: name, Behind: []string{name}, Instances: []status.Instance{{Address: name}},
+				Caller: status.Caller{Service: name, Process: name}, Service: name, CarriedBy: message.Text(name), Behind: []message.Message{message.Text(name)}, Instances: []status.Instance{{Address: name}},
 				Carried: []status.Decision{{Channel: name}}, Decision: status.Decision{Channel: name, Reason: sdk.Reason(name), From: sdk.Blue},
 			}}, errors.New(name)
 		}),

@@ -42,15 +42,15 @@ type Explainer struct {
 
 // Explanation is one call with the four inputs of its routing and the decision.
 type Explanation struct {
-	Caller    Caller         `json:"caller"`
-	Carried   []Decision     `json:"carried"`          // input 1
-	CarriedBy string         `json:"carriedBy"`        // source of Carried
-	Service   string         `json:"service"`          // input 2
-	Instances []Instance     `json:"instances"`        // input 3
-	Active    []*sdk.Channel `json:"active"`           // input 4
-	Behind    []string       `json:"behind,omitempty"` // channels that the caller has at an older revision
-	Decision  Decision       `json:"decision"`
-	Lane      *Lane          `json:"lane,omitempty"` // nil: the request is in no lane
+	Caller    Caller            `json:"caller"`
+	Carried   []Decision        `json:"carried"`          // input 1
+	CarriedBy message.Message   `json:"carriedBy"`        // source of Carried
+	Service   string            `json:"service"`          // input 2
+	Instances []Instance        `json:"instances"`        // input 3
+	Active    []*sdk.Channel    `json:"active"`           // input 4
+	Behind    []message.Message `json:"behind,omitempty"` // channels that the caller has at an older revision
+	Decision  Decision          `json:"decision"`
+	Lane      *Lane             `json:"lane,omitempty"` // nil: the request is in no lane
 	// Entry contains the entry rules of the service's channel with the values that they see. It is
 	// set only if the request is decided here.
 	Entry []sdk.EntryView `json:"entry,omitempty"`
@@ -120,7 +120,7 @@ func (x *Explainer) Explain(ctx context.Context, q Question) ([]Explanation, err
 	if err != nil {
 		return nil, err
 	}
-	var old []string
+	var old []message.Message
 	if report != nil {
 		if rules, old, err = rulesOfCaller(ctx, s, rules, report); err != nil {
 			return nil, err
@@ -167,9 +167,9 @@ func findCaller(ctx context.Context, s *store.Store, from string) (Caller, *sdk.
 // each channel that the caller has at another revision than the published one. If the caller's
 // revision is unknown or no longer in the history, rulesOfCaller uses the published rules, and the text
 // says so.
-func rulesOfCaller(ctx context.Context, s *store.Store, rules *sdk.Rules, report *sdk.Report) (*sdk.Rules, []string, error) {
+func rulesOfCaller(ctx context.Context, s *store.Store, rules *sdk.Rules, report *sdk.Report) (*sdk.Rules, []message.Message, error) {
 	var channels []*sdk.Channel
-	var old []string
+	var old []message.Message
 	for _, ch := range rules.Channels() {
 		has, named := report.Of(ch.Name)
 		isOmitted := !named && !ch.IsActive() // reports may omit idle channels
@@ -200,14 +200,14 @@ func channelAtRevision(entries []documents.Entry, revision int64) *sdk.Channel {
 
 // describeRevisionMismatch describes a caller that has a channel at another revision than the published one. The
 // revision is 0 if the caller does not report it.
-func describeRevisionMismatch(ch *sdk.Channel, revision int64, isKept bool) string {
+func describeRevisionMismatch(ch *sdk.Channel, revision int64, isKept bool) message.Message {
 	switch {
 	case revision == 0:
-		return fmt.Sprintf("%s (reports no revision; explained with the published revision %d)", ch.Name, ch.Revision)
+		return textNoRevision.New(ch.Name, ch.Revision)
 	case !isKept:
-		return fmt.Sprintf("%s (has revision %d, which is no longer in the history; explained with the published revision %d)", ch.Name, revision, ch.Revision)
+		return textLostRevision.New(ch.Name, revision, ch.Revision)
 	}
-	return fmt.Sprintf("%s (has revision %d; the published revision is %d)", ch.Name, revision, ch.Revision)
+	return textOlderRevision.New(ch.Name, revision, ch.Revision)
 }
 
 // addReferencedLists adds the lists that the rules name. It skips lists that cannot be read.
@@ -250,9 +250,9 @@ func (x *Explainer) explainDecision(e *Explanation, rules *sdk.Rules, report *sd
 		who.Converged = has.Converged == ch.Revision
 	}
 	e.Caller.Converged = who.Converged
-	e.CarriedBy = "the trace context of the request"
+	e.CarriedBy = textFromRequest.New()
 	if q.Text == "" {
-		e.CarriedBy = fmt.Sprintf("decided as for a new request with seed %d", seed)
+		e.CarriedBy = textFromSeed.New(seed)
 		root := q.Request
 		root.Seed = seed
 		carried = rules.DecideRoot(who, root, nil)

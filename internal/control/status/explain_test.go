@@ -2,12 +2,14 @@ package status
 
 import (
 	"context"
-	"slices"
+	"fmt"
 	"testing"
 
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
 	"github.com/bluegreen-go/bluegreen/internal/control/store/documents"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
+	"github.com/bluegreen-go/bluegreen/internal/test/messagetest"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -79,9 +81,10 @@ func TestExplanationUsesRevisionOfCaller(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if e := all[0]; !slices.Equal(e.Behind, tt.behind) || len(e.Active) != 1 || e.Active[0].Revision != tt.revision {
+			if e := all[0]; fmt.Sprint(e.Behind) != fmt.Sprint(tt.behind) || len(e.Active) != 1 || e.Active[0].Revision != tt.revision {
 				t.Errorf("behind: %q, active: %+v; want %q and revision %d", e.Behind, e.Active, tt.behind, tt.revision)
 			}
+			messagetest.WantChinese(t, message.Join(append(all[0].Behind, all[0].CarriedBy)...), "的新请求计算")
 		})
 	}
 }

@@ -19,12 +19,12 @@ type Job struct {
 	InLane   *JobInLane `json:"inLane,omitempty"` // the newest run that an operator requested in a lane
 	// The reasons why no process can start a shard now, with a hold first. The list is empty if a
 	// process can start one.
-	Nobody  []string    `json:"nobody,omitempty"`
-	Overdue *JobOverdue `json:"overdue,omitempty"` // nil: no run is known to be overdue
-	Colors  []JobColor  `json:"colors"`
-	Members []JobMember `json:"members"`
-	Items   []JobItem   `json:"items"`
-	Error   string      `json:"error,omitempty"` // in a list of jobs: why this one cannot be read
+	Nobody  []message.Message `json:"nobody,omitempty"`
+	Overdue *JobOverdue       `json:"overdue,omitempty"` // nil: no run is known to be overdue
+	Colors  []JobColor        `json:"colors"`
+	Members []JobMember       `json:"members"`
+	Items   []JobItem         `json:"items"`
+	Error   message.Message   `json:"error,omitzero"` // in a list of jobs: why this one cannot be read
 }
 
 // JobOverdue describes the scheduled runs of a job that should have started, and have not.
@@ -52,11 +52,14 @@ type JobNote struct {
 }
 
 // String returns the author and the reason in one line, without the time.
-func (n JobNote) String() string {
+func (n JobNote) String() string { return "by " + n.AuthorAndReason() }
+
+// AuthorAndReason returns the author, followed by the reason if there is one.
+func (n JobNote) AuthorAndReason() string {
 	if n.Reason == "" {
-		return "by " + n.By
+		return n.By
 	}
-	return "by " + n.By + ": " + n.Reason
+	return n.By + ": " + n.Reason
 }
 
 // JobInLane is a run that an operator requested in a lane.

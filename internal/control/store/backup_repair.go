@@ -53,7 +53,7 @@ func (s *Store) Repair(ctx context.Context, channel string) (Doc, error) {
 			return Doc{}, err
 		}
 	}
-	doc, err := s.PublishChannel(ctx, next, text, "repair")
+	doc, err := s.PublishChannel(ctx, next, text, noteRepair.New())
 	if err != nil {
 		return doc, err
 	}

@@ -95,7 +95,7 @@ func awaitQuietTime(ctx context.Context, op *operation, color sdk.Color, out int
 
 // probeForBlockers asks for a new round of reports and returns the blockers of the certificate.
 func probeForBlockers(ctx context.Context, op *operation, color sdk.Color, out int64, before map[string]certificate.StartCounts) ([]fleet.Blocker, error) {
-	if err := op.RequestNewReports(ctx, color.String()+" is quiet"); err != nil {
+	if err := op.RequestNewReports(ctx, noteProbeQuiet.New(message.Color(color))); err != nil {
 		return nil, err
 	}
 	if err := op.ReadRegistry(ctx); err != nil {

@@ -35,7 +35,7 @@ func (s *Store) Create(ctx context.Context, channel string, services []string) (
 		APIVersion: sdk.APIVersion, Name: channel, Revision: above + 1, State: sdk.Idle,
 		Services: services, Share: sdk.Both(1), Stage: sdk.Both(sdk.Full), WhenEmpty: sdk.UseOther,
 	}
-	doc, err := s.PublishChannel(ctx, ch, text, "create")
+	doc, err := s.PublishChannel(ctx, ch, text, noteCreate.New())
 	if err == nil {
 		warnAboutAbsentServices(ctx, s, doc)
 	}
@@ -79,7 +79,7 @@ func (s *Store) Configure(ctx context.Context, channel string, to Basics) (Doc, 
 	if transition.HaveSameRules(doc.Channel, next) {
 		return doc, nil
 	}
-	if doc, err = s.PublishChannel(ctx, next, doc.Text, "configure"); err != nil {
+	if doc, err = s.PublishChannel(ctx, next, doc.Text, noteConfigure.New()); err != nil {
 		return doc, err
 	}
 	if len(to.Services) > 0 {
@@ -107,7 +107,7 @@ func (s *Store) Delete(ctx context.Context, channel string) error {
 	next := transition.NextRevision(doc.Channel)
 	next.Services, next.Java = nil, nil
 	transition.SetGray(next, transition.Gray{})
-	if _, err := s.PublishChannel(ctx, next, doc.Text, "delete"); err != nil {
+	if _, err := s.PublishChannel(ctx, next, doc.Text, noteDelete.New()); err != nil {
 		return err
 	}
 	if err := s.ReleaseClaims(ctx, next); err != nil {

@@ -41,16 +41,16 @@ func (d *drain) DrainAndTakeOut(ctx context.Context) error {
 			return err
 		}
 		next, err := transition.StopNewRequests(op.Doc.Channel, color)
-		if err := d.publish(ctx, next, err, "close "+color.String()+": no new decisions"); err != nil {
+		if err := d.publish(ctx, next, err, noteCloseShare.New(message.Color(color))); err != nil {
 			return err
 		}
 	} else if transition.HasGuests(op.Doc.Channel, color) {
 		next, err := transition.ValidateDocument(transition.RemoveGuestsOfColor(op.Doc.Channel, color))
-		if err := d.publish(ctx, next, err, "close "+color.String()+": no passes"); err != nil {
+		if err := d.publish(ctx, next, err, noteClosePasses.New(message.Color(color))); err != nil {
 			return err
 		}
 	} else if op.Doc.Standby == color {
-		if err := d.publish(ctx, transition.NextRevision(op.Doc.Channel), nil, "close "+color.String()+": no broadcasts"); err != nil {
+		if err := d.publish(ctx, transition.NextRevision(op.Doc.Channel), nil, noteCloseBroadcasts.New(message.Color(color))); err != nil {
 			return err
 		}
 	}
@@ -63,7 +63,7 @@ func (d *drain) DrainAndTakeOut(ctx context.Context) error {
 		}
 		d.recordFirstDrainCheck()
 		next, err := transition.MoveConsumersAndJobs(op.Doc.Channel, color)
-		if err := d.publish(ctx, next, err, "close "+color.String()+": consumer groups and jobs moved"); err != nil {
+		if err := d.publish(ctx, next, err, noteCloseWork.New(message.Color(color))); err != nil {
 			return err
 		}
 		if err := op.AwaitConverged(ctx); err != nil {
@@ -76,17 +76,17 @@ func (d *drain) DrainAndTakeOut(ctx context.Context) error {
 	if err := d.awaitTwoDrainChecks(ctx, op.Settings.Timeout); err != nil {
 		return err
 	}
-	return d.takeOut(ctx, "close")
+	return d.takeOut(ctx, noteCloseOut)
 }
 
-// takeOut disables the colour in the registry. command begins the note of the publish.
-func (d *drain) takeOut(ctx context.Context, command string) error {
+// takeOut disables the colour in the registry. note takes the colour.
+func (d *drain) takeOut(ctx context.Context, note message.Format) error {
 	next, err := transition.TakeOut(d.op.Doc.Channel, d.color)
-	return d.publish(ctx, next, err, command+" "+d.color.String()+": out")
+	return d.publish(ctx, next, err, note.New(message.Color(d.color)))
 }
 
 // publish publishes a step of the drain, and records the drain in the rules.
-func (d *drain) publish(ctx context.Context, next *sdk.Channel, stepErr error, note string) error {
+func (d *drain) publish(ctx context.Context, next *sdk.Channel, stepErr error, note message.Message) error {
 	if stepErr != nil {
 		return stepErr
 	}

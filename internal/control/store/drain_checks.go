@@ -69,7 +69,7 @@ func (d *drain) awaitTwoDrainChecks(ctx context.Context, limit time.Duration) er
 		if err := op.Delay(ctx, msgBetweenDrainChecks.New(), d.timeUntilSecondDrainCheck()); err != nil {
 			return err
 		}
-		if err := op.RequestNewReports(ctx, "second zero round of "+color.String()); err != nil {
+		if err := op.RequestNewReports(ctx, noteProbeZero.New(message.Color(color))); err != nil {
 			return err
 		}
 		var blockers []fleet.Blocker
@@ -130,7 +130,7 @@ func awaitNoRequestsInFlight(ctx context.Context, op *operation, color sdk.Color
 			return err
 		}
 		next, stepErr := transition.RequestReports(op.Doc.Channel)
-		if err := op.Publish(ctx, next, stepErr, "probe: fresh counters of "+color.String()); err != nil {
+		if err := op.Publish(ctx, next, stepErr, noteProbeCounters.New(message.Color(color))); err != nil {
 			return err
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/control/store/transition"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -54,7 +55,7 @@ func TestAbandonedDrainStopsBlockingAfterTimeout(t *testing.T) {
 			t.Fatal(err)
 		}
 		next.Drains = next.Drains.With(sdk.Blue, sdk.Drain{By: "ann@desk", Since: time.Now()})
-		if _, err := w.store.PublishChannel(w.ctx, next, w.doc().Text, "close blue: no new decisions"); err != nil {
+		if _, err := w.store.PublishChannel(w.ctx, next, w.doc().Text, message.Text("close blue: no new decisions")); err != nil {
 			t.Fatal(err)
 		}
 		bob := w.store.With(WithAuthor("bob@laptop"))
@@ -79,7 +80,7 @@ func TestConflictNamesAuthorAndChange(t *testing.T) {
 			t.Fatal(err)
 		}
 		next, err := transition.SetShare(r.Doc.Channel, share(1, 1))
-		err = r.Publish(w.ctx, next, err, "share 1:1")
+		err = r.Publish(w.ctx, next, err, message.Text("share 1:1"))
 		if !errors.Is(err, sdk.ErrConflict) || !strings.Contains(err.Error(), "by bob@laptop (share 1:3)") {
 			t.Errorf("got %v, want a conflict that says who has published what", err)
 		}
@@ -112,7 +113,7 @@ func TestConflictOutsideAnOperationNamesAuthor(t *testing.T) {
 		if _, err := w.newController().Configure(w.ctx, "checkout", Basics{WhenEmpty: sdk.Fail}); err != nil {
 			t.Fatal(err)
 		}
-		_, err := w.store.PublishChannel(w.ctx, transition.NextRevision(stale.Channel), stale.Text, "delete")
+		_, err := w.store.PublishChannel(w.ctx, transition.NextRevision(stale.Channel), stale.Text, message.Text("delete"))
 		if want := "revision 2 by bob@desk (configure)"; !errors.Is(err, sdk.ErrConflict) || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want a conflict with %q", err, want)
 		}

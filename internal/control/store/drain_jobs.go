@@ -38,7 +38,7 @@ func (d *drain) awaitRunningJobs(ctx context.Context) error {
 			hasWarned = true
 			op.Warn(textWaitsForJobs.New(fleet.DescribeAll(running), op.Doc.Name, d.color))
 		}
-		if err := op.RequestNewReports(ctx, "fresh counters of "+d.color.String()); err != nil {
+		if err := op.RequestNewReports(ctx, noteProbeCounters.New(message.Color(d.color))); err != nil {
 			return err
 		}
 	}

@@ -35,7 +35,7 @@ func (s *Store) SetGray(ctx context.Context, channel string, g transition.Gray) 
 	if err := s.CheckLists(ctx, next); err != nil {
 		return op.Doc, err
 	}
-	if err := op.PublishKeepingFence(ctx, next, "gray rules"); err != nil {
+	if err := op.PublishKeepingFence(ctx, next, noteGray.New()); err != nil {
 		return op.Doc, err
 	}
 	return op.Doc, op.AwaitConverged(ctx)

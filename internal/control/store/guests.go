@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/control/store/transition"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -28,7 +29,7 @@ func (s *Store) Admit(ctx context.Context, channel string, g sdk.Guest, key stri
 		}
 		next.Revision, next.Standby = op.Doc.Revision+1, op.Doc.Standby
 	}
-	if err := op.PublishKeepingFence(ctx, next, "pass for "+g.Name); err != nil {
+	if err := op.PublishKeepingFence(ctx, next, notePass.New(g.Name)); err != nil {
 		return op.Doc, err
 	}
 	return op.Doc, op.AwaitConverged(ctx)
@@ -43,7 +44,7 @@ func awaitReadyForGuests(ctx context.Context, op *operation, color sdk.Color) er
 	}
 	next := transition.NextRevision(op.Doc.Channel)
 	next.Standby, next.Drains = color, next.Drains.With(color, sdk.Drain{})
-	if err := op.PublishKeepingFence(ctx, next, "broadcasts for "+color.String()); err != nil {
+	if err := op.PublishKeepingFence(ctx, next, noteBroadcasts.New(message.Color(color))); err != nil {
 		return err
 	}
 	return op.AwaitConverged(ctx)
@@ -63,7 +64,7 @@ func (s *Store) Dismiss(ctx context.Context, channel, name string) (Doc, error) 
 	if err != nil {
 		return op.Doc, err
 	}
-	if err := op.PublishKeepingFence(ctx, next, "revoke the passes of "+name); err != nil {
+	if err := op.PublishKeepingFence(ctx, next, noteRevoke.New(name)); err != nil {
 		return op.Doc, err
 	}
 	return op.Doc, op.AwaitConverged(ctx)

@@ -55,7 +55,7 @@ func (s *Store) SetJavaRouting(ctx context.Context, channel string, applications
 		}
 	}
 	if !reflect.DeepEqual(next.Java, op.Doc.Java) {
-		if err := op.PublishKeepingFence(ctx, next, "Java routing"); err != nil {
+		if err := op.PublishKeepingFence(ctx, next, noteJava.New()); err != nil {
 			return op.Doc, err
 		}
 	}

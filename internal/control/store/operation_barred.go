@@ -22,7 +22,7 @@ func (op *operation) barUncoloredCode(ctx context.Context, found preflight.Findi
 	if !isChanged {
 		return
 	}
-	if err := op.Publish(ctx, next, nil, "bar new code without a colour"); err != nil {
+	if err := op.Publish(ctx, next, nil, noteBar.New()); err != nil {
 		op.Warn(textCannotBar.New(err))
 	}
 }

@@ -5,11 +5,12 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/control/store/transition"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 // Publish publishes the next document with the store's fence, if the rules allow it.
-func (op *operation) Publish(ctx context.Context, next *sdk.Channel, stepErr error, note string) error {
+func (op *operation) Publish(ctx context.Context, next *sdk.Channel, stepErr error, note message.Message) error {
 	if stepErr != nil {
 		return stepErr
 	}
@@ -29,7 +30,7 @@ func (op *operation) Publish(ctx context.Context, next *sdk.Channel, stepErr err
 }
 
 // PublishKeepingFence publishes a change that does not fence off the process that runs the release.
-func (op *operation) PublishKeepingFence(ctx context.Context, next *sdk.Channel, note string) error {
+func (op *operation) PublishKeepingFence(ctx context.Context, next *sdk.Channel, note message.Message) error {
 	next.Drains = transition.RemainingDrains(op.Doc.Channel, next)
 	if c := next.Standby; c != sdk.Neutral && (next.StageOf(c) != sdk.Registered || !next.Drains.Of(c).Since.IsZero()) {
 		next.Standby = sdk.Neutral
@@ -64,9 +65,9 @@ func (op *operation) setFence(next *sdk.Channel) error {
 }
 
 // RequestNewReports makes every process send a new report, and waits for the reports.
-func (op *operation) RequestNewReports(ctx context.Context, why string) error {
+func (op *operation) RequestNewReports(ctx context.Context, note message.Message) error {
 	next, err := transition.RequestReports(op.Doc.Channel)
-	if err := op.Publish(ctx, next, err, "probe: "+why); err != nil {
+	if err := op.Publish(ctx, next, err, note); err != nil {
 		return err
 	}
 	return op.AwaitConverged(ctx)

@@ -14,14 +14,14 @@ import (
 
 // PublishChannel publishes a channel's document over old, records its revision in the index and
 // adds it to the history.
-func (s *Store) PublishChannel(ctx context.Context, ch *sdk.Channel, old, note string) (Doc, error) {
+func (s *Store) PublishChannel(ctx context.Context, ch *sdk.Channel, old string, note message.Message) (Doc, error) {
 	return s.PublishAndArchive(ctx, ch, old, note, 0)
 }
 
 // PublishAndArchive is like [Store.PublishChannel], and also archives old entries of the history. All processes that
 // serve have converged at the revision converged or a later one; 0 means that this is unknown.
-func (s *Store) PublishAndArchive(ctx context.Context, ch *sdk.Channel, old, note string, converged int64) (Doc, error) {
-	ch.Publish = s.settings.NewPublishInfo(note)
+func (s *Store) PublishAndArchive(ctx context.Context, ch *sdk.Channel, old string, note message.Message, converged int64) (Doc, error) {
+	ch.Publish = s.settings.NewPublishInfo(note.String())
 	if err := ch.Validate(); err != nil {
 		return Doc{}, transition.NewRuleError(transition.RuleS1, ch, err)
 	}
@@ -36,7 +36,7 @@ func (s *Store) PublishAndArchive(ctx context.Context, ch *sdk.Channel, old, not
 		return Doc{}, textPublishFailed.NewError(ch.Name, ch.Revision, s.describeConflict(ctx, ch.Name, err))
 	}
 	doc := Doc{Channel: ch, Text: text, Hash: sdk.DocumentHash(text)}
-	event := Published{Channel: ch.Name, Revision: ch.Revision, Step: strings.TrimSpace(note), State: ch.State, Share: ch.Share, Stage: ch.Stage, Drained: ch.DrainedColor()}
+	event := Published{Channel: ch.Name, Revision: ch.Revision, Step: strings.TrimSpace(note.String()), State: ch.State, Share: ch.Share, Stage: ch.Stage, Drained: ch.DrainedColor()}
 	s.settings.Emit(event)
 	defer s.Hooks().AfterPublish(ctx, event, s.changesTraffic(old, ch))
 	if doc.Index, err = s.Documents().RecordRevision(ctx, ch.Name, ch.Revision); err != nil {

@@ -10,6 +10,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/bluegreen-go/bluegreen/internal/control/store/transition"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/test/property"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -76,7 +77,7 @@ func (e *publishModel) step() {
 		func() (*sdk.Channel, error) { return transition.RequestReports(cur) },
 	}
 	next, err := steps[rapid.IntRange(0, len(steps)-1).Draw(e.t, "step")]()
-	if err = e.op.Publish(context.Background(), next, err, "step"); err != nil {
+	if err = e.op.Publish(context.Background(), next, err, message.Text("step")); err != nil {
 		if e.op.Doc.Channel != cur {
 			e.t.Fatalf("refused, but published: %v", err)
 		}

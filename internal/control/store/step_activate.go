@@ -60,7 +60,7 @@ func (s *Store) Activate(ctx context.Context, channel string, release sdk.Releas
 		if err := op.SaveRoster(ctx, true); err != nil { // before the first publish, so that no process of the release is forgotten
 			return op.Doc, err
 		}
-		if err := op.Publish(ctx, next, nil, "activate"); err != nil {
+		if err := op.Publish(ctx, next, nil, noteActivate.New()); err != nil {
 			return op.Doc, err
 		}
 		if err := s.ClaimServices(ctx, op.Doc.Channel); err != nil { // again: a finish of the previous release may have given the claims back
@@ -118,7 +118,7 @@ func (s *Store) Reactivate(ctx context.Context, channel string, release sdk.Rele
 	if err := s.ClaimServices(ctx, next); err != nil {
 		return op.Doc, err
 	}
-	if err := op.Publish(ctx, next, nil, "continue as "+release.ID); err != nil {
+	if err := op.Publish(ctx, next, nil, noteContinue.New(release.ID)); err != nil {
 		return op.Doc, err
 	}
 	return op.Doc, op.AwaitConverged(ctx)
@@ -135,7 +135,7 @@ func (s *Store) Fence(ctx context.Context, channel string) (Doc, error) {
 		return op.Doc, nil
 	}
 	next, err := transition.RequestReports(op.Doc.Channel)
-	return op.Doc, op.Publish(ctx, next, err, "fence")
+	return op.Doc, op.Publish(ctx, next, err, noteFence.New())
 }
 
 // minJitter stands for no random delay in a channel's document, because 0 there means that the

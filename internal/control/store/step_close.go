@@ -157,10 +157,10 @@ func withdraw(ctx context.Context, op *operation, color sdk.Color, hard bool) er
 }
 
 func publishWithdrawal(ctx context.Context, op *operation, color sdk.Color, hard bool) error {
-	step, note := transition.BeginAbort, ": no share"
+	step, note := transition.BeginAbort, noteAbortShare
 	if hard {
 		op.ObserveProcesses(ctx, NoBlockers) // dead processes must not count in the proof that the other colour serves
-		step, note = transition.AbortImmediately, " hard"
+		step, note = transition.AbortImmediately, noteAbortHard
 	} else if op.Doc.IsWithdrawn(color) {
 		return nil
 	} else if err := awaitOpenedColor(ctx, op, color.Other()); err != nil {
@@ -171,7 +171,7 @@ func publishWithdrawal(ctx context.Context, op *operation, color sdk.Color, hard
 		return err
 	}
 	SetDeadline(op, next, color)
-	return op.Publish(ctx, next, nil, "abort "+color.String()+note)
+	return op.Publish(ctx, next, nil, note.New(message.Color(color)))
 }
 
 // letCallersReconnect makes an abort wait for missing processes before it takes a colour out. They may be reconnecting

@@ -35,7 +35,7 @@ func (s *Store) Finish(ctx context.Context, channel string) (Doc, error) {
 		if err == nil {
 			next.Services = remainingServices(op)
 		}
-		if err := op.Publish(ctx, next, err, "finish: idle"); err != nil {
+		if err := op.Publish(ctx, next, err, noteFinish.New()); err != nil {
 			return op.Doc, err
 		}
 	}
@@ -60,7 +60,7 @@ func publishEqualShares(ctx context.Context, op *operation) error {
 	if op.Doc.Stage == next.Stage && op.Doc.Share == next.Share {
 		return nil
 	}
-	if err := op.Publish(ctx, next, nil, "finish: both colours at stage full, share 1:1"); err != nil {
+	if err := op.Publish(ctx, next, nil, noteFinishBalance.New()); err != nil {
 		return err
 	}
 	return op.AwaitConverged(ctx)
@@ -111,7 +111,7 @@ func (s *Store) Abandon(ctx context.Context, channel string) (Doc, error) {
 		open := op.Doc.Clone()
 		open.Stage, open.Share, open.Zero, open.Drains = sdk.Both(sdk.Full), sdk.Both(1), nil, sdk.PerColor[sdk.Drain]{}
 		next, err := transition.Deactivate(open)
-		if err := op.Publish(ctx, next, err, "abandon: idle"); err != nil {
+		if err := op.Publish(ctx, next, err, noteAbandon.New()); err != nil {
 			return op.Doc, err
 		}
 	}

@@ -46,7 +46,7 @@ func (s *Store) OpenDeployed(ctx context.Context, channel string, color sdk.Colo
 			recordVersions(op, next, color)
 			SetWaived(next, func(service string, c sdk.Color) bool { return c != color && next.IsWaived(service, c) })
 		}
-		if err := op.Publish(ctx, next, err, "open "+color.String()); err != nil {
+		if err := op.Publish(ctx, next, err, noteOpen.New(message.Color(color))); err != nil {
 			return op.Doc, err
 		}
 	}

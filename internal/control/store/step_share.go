@@ -2,12 +2,12 @@ package store
 
 import (
 	"context"
-	"fmt"
 	"slices"
 
 	"github.com/bluegreen-go/bluegreen/internal/control/fleet"
 	"github.com/bluegreen-go/bluegreen/internal/control/fleet/roster"
 	"github.com/bluegreen-go/bluegreen/internal/control/store/transition"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -40,7 +40,7 @@ func (s *Store) Share(ctx context.Context, channel string, share sdk.PerColor[in
 		return op.Doc, err
 	}
 	moveWorkInLoadTest(op, next)
-	if err := op.Publish(ctx, next, nil, fmt.Sprintf("share %d:%d", share.Blue, share.Green)); err != nil {
+	if err := op.Publish(ctx, next, nil, noteShare.New(share.Blue, share.Green)); err != nil {
 		return op.Doc, err
 	}
 	return op.Doc, op.AwaitConverged(ctx)
@@ -80,7 +80,7 @@ func (s *Store) Promote(ctx context.Context, channel string, color sdk.Color) (D
 		if err == nil {
 			err = AwaitNoFaults(ctx, op, exclusiveShare(color))
 		}
-		if err := op.Publish(ctx, next, err, "promote "+color.String()); err != nil {
+		if err := op.Publish(ctx, next, err, notePromote.New(message.Color(color))); err != nil {
 			return op.Doc, err
 		}
 	}
@@ -110,7 +110,7 @@ func prepareFirstShare(ctx context.Context, op *operation, next *sdk.Channel) er
 		}
 		consuming := transition.NextRevision(op.Doc.Channel)
 		consuming.Stage = consuming.Stage.With(c, sdk.Consuming)
-		if err := op.Publish(ctx, consuming, nil, "consumers of "+c.String()+" join"); err != nil {
+		if err := op.Publish(ctx, consuming, nil, noteConsumers.New(message.Color(c))); err != nil {
 			return err
 		}
 		if err := op.AwaitConverged(ctx); err != nil {

@@ -2,7 +2,6 @@ package store
 
 import (
 	"context"
-	"fmt"
 	"slices"
 
 	"github.com/bluegreen-go/bluegreen/internal/control/store/documents"
@@ -35,7 +34,7 @@ func (s *Store) Undo(ctx context.Context, channel string, revision int64) (Doc, 
 			return op.Doc, err
 		}
 	}
-	if err := op.Publish(ctx, next, nil, fmt.Sprintf("undo to revision %d", to)); err != nil {
+	if err := op.Publish(ctx, next, nil, noteUndo.New(to)); err != nil {
 		return op.Doc, err
 	}
 	return op.Doc, op.AwaitConverged(ctx)

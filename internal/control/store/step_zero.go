@@ -61,10 +61,10 @@ func publishZero(ctx context.Context, op *operation, next *sdk.Channel, color sd
 		return err
 	}
 	if op.Doc.IsWithdrawn(color) && op.Settings.Fence == 0 {
-		return op.PublishKeepingFence(ctx, next, "zero "+color.String())
+		return op.PublishKeepingFence(ctx, next, noteZero.New(message.Color(color)))
 	}
 	SetDeadline(op, next, color)
-	return op.Publish(ctx, next, nil, "zero "+color.String())
+	return op.Publish(ctx, next, nil, noteZero.New(message.Color(color)))
 }
 
 // awaitZeroInForce waits until the processes follow an emergency stop.
@@ -89,7 +89,7 @@ func (s *Store) Lift(ctx context.Context, channel string) (Doc, error) {
 		return Doc{}, err
 	}
 	next, err := transition.LiftZero(op.Doc.Channel)
-	if err := op.Publish(ctx, next, err, "lift"); err != nil {
+	if err := op.Publish(ctx, next, err, noteLift.New()); err != nil {
 		return op.Doc, err
 	}
 	return op.Doc, op.AwaitConverged(ctx)

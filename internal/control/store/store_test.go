@@ -15,6 +15,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/store/documents"
 	"github.com/bluegreen-go/bluegreen/internal/control/store/transition"
 	"github.com/bluegreen-go/bluegreen/internal/input/fields"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -158,7 +159,7 @@ func TestHistoryIsBounded(t *testing.T) {
 			memory.Put(catalog.History+"checkout", string(full))
 			for range 3 {
 				next, err := transition.RequestReports(r.Doc.Channel)
-				if err := r.Publish(t.Context(), next, err, "probe"); err != nil {
+				if err := r.Publish(t.Context(), next, err, message.Text("probe")); err != nil {
 					t.Fatal(err)
 				}
 			}
@@ -306,7 +307,7 @@ func TestRepairDoesNotTakeOutServingColor(t *testing.T) {
 	now.Revision = 9
 	for _, ch := range []*sdk.Channel{old, now} {
 		text, _ := memory.Load(t.Context(), sdk.ChannelDataID("checkout"))
-		if _, err := s.PublishChannel(t.Context(), ch, text, "test"); err != nil {
+		if _, err := s.PublishChannel(t.Context(), ch, text, message.Text("test")); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -144,7 +144,7 @@ func (w *withdrawal) takeOutByDeadline(ctx context.Context) error {
 // takeOutWhenOtherColorServes takes the colour out. If a missing process prevents the proof that the other colour
 // serves, a rollback first waits until that process is back or ignored.
 func (w *withdrawal) takeOutWhenOtherColorServes(ctx context.Context) error {
-	err := w.takeOut(ctx, "abort")
+	err := w.takeOut(ctx, noteAbortOut)
 	left := w.op.TimeLeftToReconnect()
 	if refusal, ok := errors.AsType[*transition.RuleError](err); !ok || refusal.Rule != transition.RuleS2 || left <= 0 {
 		return err
@@ -155,7 +155,7 @@ func (w *withdrawal) takeOutWhenOtherColorServes(ctx context.Context) error {
 	if w.op.Doc.Stage.Of(w.color) == sdk.Out { // another operation was faster
 		return nil
 	}
-	return w.takeOut(ctx, "abort")
+	return w.takeOut(ctx, noteAbortOut)
 }
 
 // maxDefaultQuietTime keeps callers with long timeouts from delaying the way back.
@@ -281,7 +281,7 @@ func mayBeOutdated(b fleet.Blocker) bool {
 // probe makes all processes report again. A publish of another operation has the same effect.
 func (w *withdrawal) probe(ctx context.Context) error {
 	next, err := transition.RequestReports(w.op.Doc.Channel)
-	return w.acceptOtherPublish(ctx, w.op.Publish(ctx, next, err, "probe: fresh counters of "+w.color.String()))
+	return w.acceptOtherPublish(ctx, w.op.Publish(ctx, next, err, noteProbeCounters.New(message.Color(w.color))))
 }
 
 // acceptOtherPublish continues with the newest document after a conflict, if the colour is still withdrawn

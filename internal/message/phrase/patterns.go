@@ -1,6 +1,7 @@
 package phrase
 
 import (
+	"cmp"
 	"regexp"
 	"slices"
 	"strings"
@@ -8,117 +9,120 @@ import (
 	"unicode"
 
 	"github.com/bluegreen-go/bluegreen/internal/message"
-	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// Patterns recognises English texts that were written without a code. It is safe for concurrent use.
-type Patterns struct{ all []pattern }
+// patterns finds the format of a text. The pattern with the most fixed text comes first.
+type patterns []pattern
 
 type pattern struct {
 	message.Format
-	literal string                // the longest fixed part, which rules out most texts
-	regexp  func() *regexp.Regexp // compiled on first use
-}
-
-// verbExpressions has the verbs of a pattern, and what each one matches.
-var verbExpressions = map[string]string{
-	"%s":  `(\S+?)`,              // a word
-	"%d":  `(-?\d+)`,             // a whole number
-	"%q":  `("(?:[^"\\]|\\.)*")`, // a quoted text
-	"%c":  `(blue|green)`,        // a colour, which is translated
-	"%v":  `(.*?)`,               // any text, which is recognised in turn
-	"%w":  `(.*?)`,
-	"%+v": `(.*?)`, // any text, which stays as it is
-	"%%":  `%`,
+	verbs, fixed []string
+	regexp       func() *regexp.Regexp // compiled on first use
 }
 
 // Limits of the work for one text.
 const (
-	maxPatternDepth = 12
-	maxLineBytes    = 4096
+	maxDepth     = 16
+	maxLineBytes = 4096
 )
 
-// NewPatterns returns the patterns for formats whose English has only the verbs of verbExpressions. The first format
-// that matches a whole line wins. A format without letters, such as "%s: %v", counts only if it contains a known text.
-func NewPatterns(formats []message.Format) *Patterns {
-	p := &Patterns{}
+// newPatterns omits formats without words, which would match any text.
+func newPatterns(formats []message.Format) (all patterns) {
 	for _, f := range formats {
-		verbs, literals := f.Split()
-		longest := slices.MaxFunc(literals, func(a, b string) int { return len(a) - len(b) })
-		p.all = append(p.all, pattern{f, longest, sync.OnceValue(func() *regexp.Regexp {
-			var expression strings.Builder
-			for i, verb := range append(verbs, "") {
-				expression.WriteString(regexp.QuoteMeta(literals[i]) + verbExpressions[verb])
-			}
-			return regexp.MustCompile("^" + expression.String() + "$")
-		})})
+		verbs, fixed := f.Split()
+		if strings.ContainsFunc(strings.Join(fixed, ""), unicode.IsLetter) {
+			all = append(all, pattern{f, verbs, fixed, sync.OnceValue(func() *regexp.Regexp { return compile(verbs, fixed) })})
+		}
 	}
-	return p
+	size := func(p pattern) int { return len(strings.Join(p.fixed, "")) }
+	slices.SortFunc(all, func(a, b pattern) int { return cmp.Or(size(b)-size(a), cmp.Compare(a.Code, b.Code)) })
+	return all
 }
 
-// Recognize returns a message with the text. It has a code if a line of the text matches a pattern.
-func (p *Patterns) Recognize(text string) message.Message {
-	var parts []message.Message
-	for line := range strings.Lines(text) {
-		content := strings.TrimPrefix(strings.TrimSuffix(line, "\n"), "  ") // the items of a list are indented
-		indent, end, _ := strings.Cut(line, content)
-		parts = append(parts, message.Text(indent), p.recognizeLine(content, 0), message.Text(end))
+// isNested reports whether a verb stands for a text that may have a code itself. Other verbs stand for plain values.
+func isNested(verb string) bool { return strings.ContainsAny(verb, "vwc") }
+
+func compile(verbs, fixed []string) *regexp.Regexp {
+	const minWordsOfSentence = 4
+	isSentence := len(strings.Fields(strings.Join(fixed, " "))) >= minWordsOfSentence
+	var expression strings.Builder
+	for i, verb := range verbs {
+		argument := `\S+?` // a few fixed words identify a text only if its values are single words
+		switch {
+		case isNested(verb):
+			argument = `.*?`
+		case verb == "%d":
+			argument = `-?\d+`
+		case verb == "%q":
+			argument = `"(?:[^"\\]|\\.)*"|\[.*?\]`
+		case isSentence && i == len(verbs)-1 && fixed[i+1] == "":
+			argument = `.*`
+		case isSentence:
+			argument = `(?:[^:]|:\S)*?` // a colon and a space end the subject of an error
+		}
+		expression.WriteString(regexp.QuoteMeta(fixed[i]) + "(" + argument + ")")
 	}
-	if !slices.ContainsFunc(parts, hasCode) {
+	return regexp.MustCompile("^" + expression.String() + regexp.QuoteMeta(fixed[len(verbs)]) + "$")
+}
+
+// match returns the message of the first pattern that matches a whole text, and otherwise the text without a code.
+func (all patterns) match(text string, depth int) (m message.Message, isKnown bool) {
+	for i := range all {
+		p := &all[i]
+		if slices.ContainsFunc(p.fixed, func(part string) bool { return !strings.Contains(text, part) }) {
+			continue
+		}
+		found := p.regexp().FindStringSubmatch(text)
+		if found == nil {
+			continue
+		}
+		args := make([]message.Message, len(p.verbs))
+		for i, verb := range p.verbs {
+			if args[i] = message.Text(found[i+1]); isNested(verb) {
+				if args[i] = message.Color(args[i]); !hasCode(args[i]) {
+					args[i] = all.read(found[i+1], depth+1)
+				}
+			}
+		}
+		return p.With(text, args), true
+	}
+	return message.Text(text), false
+}
+
+// joints are the formats without words that join two texts. They count only if one of these is known.
+var joints = []struct {
+	separator, end string
+	format         message.Format
+}{{": ", "", message.Because}, {"; ", "", message.Semicolon}, {" (", ")", message.WithDetail}}
+
+// read is like match, and also finds known texts that are joined to other texts.
+func (all patterns) read(text string, depth int) message.Message {
+	if depth > maxDepth || len(text) > maxLineBytes {
 		return message.Text(text)
 	}
-	return message.Concat(parts...)
-}
-
-// RecognizeIn is like [Patterns.Recognize] for each part of a message that has no code.
-func (p *Patterns) RecognizeIn(m message.Message) message.Message {
-	if !hasCode(m) {
-		return p.Recognize(m.String())
+	if m, isKnown := all.match(text, depth); isKnown {
+		return m
 	}
-	args := m.Args()
-	for i := range args {
-		args[i] = p.RecognizeIn(args[i])
-	}
-	return message.Format{Code: m.Code()}.With(m.String(), args)
-}
-
-func (p *Patterns) recognizeLine(line string, depth int) message.Message {
-	if depth > maxPatternDepth || len(line) > maxLineBytes {
-		return message.Text(line)
-	}
-	for i := range p.all {
-		candidate := &p.all[i]
-		if !strings.Contains(line, candidate.literal) {
-			continue
-		}
-		match := candidate.regexp().FindStringSubmatch(line)
-		if match == nil {
-			continue
-		}
-		verbs, _ := candidate.Split()
-		args := p.recognizeArgs(verbs, match[1:], depth)
-		if !strings.ContainsFunc(candidate.literal, unicode.IsLetter) && !slices.ContainsFunc(args, hasCode) {
-			break
-		}
-		return candidate.With(line, args)
-	}
-	return message.Text(line)
-}
-
-func (p *Patterns) recognizeArgs(verbs, texts []string, depth int) []message.Message {
-	args := make([]message.Message, len(texts))
-	for i, text := range texts {
-		switch verbs[i] {
-		case "%v", "%w":
-			args[i] = p.recognizeLine(text, depth+1)
-		case "%c":
-			color, _ := sdk.ParseColor(text) // the expression matches only colours
-			args[i] = message.Color(color)
-		default:
-			args[i] = message.Text(text)
+	// The first part is the longest known beginning, or else the shortest unknown one.
+	var first message.Message
+	var format message.Format
+	var rest string
+	for at := len(text) - 1; at > 0 && !hasCode(first); at-- {
+		for _, j := range joints {
+			after, isJoint := strings.CutPrefix(text[at:], j.separator)
+			if after, isClosed := strings.CutSuffix(after, j.end); isJoint && isClosed {
+				first, _ = all.match(text[:at], depth)
+				format, rest = j.format, after
+			}
 		}
 	}
-	return args
+	if first.IsZero() {
+		return message.Text(text)
+	}
+	if second := all.read(rest, depth+1); hasCode(first) || hasCode(second) {
+		return format.New(first, second)
+	}
+	return message.Text(text)
 }
 
 func hasCode(m message.Message) bool { return m.Code() != "" }

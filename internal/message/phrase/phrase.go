@@ -1,78 +1,101 @@
-// Package phrase recognises the texts of ours that reach the panel as plain English, and gives them codes. They come
-// from stored documents, or from packages that cannot import package message: the SDK, the command and the controller.
+// Package phrase gives codes to English texts that arrive from another process or from a stored document: the problems
+// and blockers in a report, the note of a revision, and the errors that 0.9.0 has stored in the record of a release.
 //
-// Code in control declares a message instead, where it can. A pattern here must change together with its text. A text
-// without a pattern stays English, and every result has the English text that was passed in.
+// It is the only reader of our own English. Within one program, pass the error or the message instead.
+//
+// Each result has the English text that was passed in. A text that is not known has no code, and so stays English.
 package phrase
 
 import (
-	"fmt"
-	"regexp"
+	_ "embed"
+	"encoding/json"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/bluegreen-go/bluegreen/internal/message"
 )
 
+// declaredJSON has the formats whose texts can leave a process. The sources declare them, but no program links all of
+// those, so a test copies them: go test ./internal/message/phrase -update.
+//
+//go:embed declared.json
+var declaredJSON []byte
+
+// The topics of the codes in declaredJSON.
 var (
-	notePatterns       = NewPatterns(notes)
-	differencePatterns = NewPatterns(differences)
-	routingPatterns    = NewPatterns(routing)
-	reasonPatterns     = NewPatterns(reasons)
-	jobPatterns        = NewPatterns(jobs)
-	errorPatterns      = NewPatterns(slices.Concat(
-		problemLists, values, documents, obstacles, warnings, pods, signIn, differences, damage, rules, reports, carried, nacos, queries, brokers, prefixes))
-	subscriptionPatterns = NewPatterns(subscriptions)
-
-	// nextSubscriptionProblem matches a separator and the subject that follows it.
-	nextSubscriptionProblem = regexp.MustCompile(`; \S+(, group \S+| on \S+ \[\S+\])?: `)
-
-	textWithReason = message.Declare("note.with-reason", "%s: %s")
-	textWithNext   = message.Declare("subscription.with-next", "%s; %s")
+	noteTopics  = []string{"note"}
+	errorTopics = []string{"broker", "damage", "difference", "document", "nacos", "obstacle", "pods", "prefix", "query", "report", "rules", "value", "warning"}
 )
+
+var (
+	notePatterns    = sync.OnceValue(func() patterns { return newPatterns(declaredIn(noteTopics)) })
+	errorPatterns   = sync.OnceValue(func() patterns { return newPatterns(declaredIn(errorTopics)) })
+	blockerPatterns = sync.OnceValue(func() patterns { return newPatterns(blockers) })
+)
+
+func declaredIn(topics []string) (formats []message.Format) {
+	var all map[string]string
+	_ = json.Unmarshal(declaredJSON, &all) // a test has written it
+	for code, english := range all {
+		if hasTopic(code, topics) {
+			formats = append(formats, message.Format{Code: code, English: english})
+		}
+	}
+	return formats
+}
+
+func hasTopic(code string, topics []string) bool {
+	topic, _, _ := strings.Cut(code, ".")
+	return slices.Contains(topics, topic)
+}
+
+// Problem returns a problem that a process reports, or the stored text of an error, a warning or a wait.
+func Problem(text string) message.Message {
+	var parts []message.Message
+	for line := range strings.Lines(text) {
+		content := strings.TrimPrefix(strings.TrimSuffix(line, "\n"), "  ") // the items of a list are indented
+		indent, end, _ := strings.Cut(line, content)
+		parts = append(parts, message.Text(indent), errorPatterns().read(content, 0), message.Text(end))
+	}
+	if !slices.ContainsFunc(parts, hasCode) {
+		return message.Text(text)
+	}
+	return message.Concat(parts...)
+}
+
+// InError is like [Problem] for each part of a stored message that has no code.
+func InError(m message.Message) message.Message {
+	if !hasCode(m) {
+		return Problem(m.String())
+	}
+	args := m.Args()
+	for i := range args {
+		args[i] = InError(args[i])
+	}
+	return message.Format{Code: m.Code()}.With(m.String(), args)
+}
+
+// Blocker returns a reason that a process reports for not having converged.
+func Blocker(text string) message.Message {
+	m, _ := blockerPatterns().match(text, 0)
+	return m
+}
+
+var textWithReason = message.Declare("note.with-reason", "%s: %s")
 
 // Note returns the note of a revision. The reason that an operator has added stays as it is.
 func Note(text string) message.Message {
 	const separator = ": "
-	if m := notePatterns.Recognize(text); m.Code() != "" && !strings.Contains(text, "\n") {
-		return m
-	}
-	parts := strings.SplitN(text, separator, 3) // the name of a step has at most one separator
-	for n := len(parts) - 1; n > 0; n-- {
-		name := strings.Join(parts[:n], separator)
-		if step := notePatterns.Recognize(name); step.Code() != "" && !strings.Contains(name, "\n") {
+	parts := strings.Split(text, separator)
+	for n := min(len(parts), 2); n > 0; n-- { // the name of a step has at most one separator
+		step, isKnown := notePatterns().match(strings.Join(parts[:n], separator), 0)
+		switch {
+		case isKnown && n == len(parts):
+			return step
+		case isKnown:
 			return textWithReason.New(step, strings.Join(parts[n:], separator))
 		}
 	}
 	return message.Text(text)
 }
-
-// Difference returns the refusal or another text of a difference between the colours.
-func Difference(text string) message.Message { return differencePatterns.Recognize(text) }
-
-// Routing returns a detail in the explanation of a call.
-func Routing(text string) message.Message { return routingPatterns.Recognize(text) }
-
-// Reason returns the reason of a routing decision. reason has a string type.
-func Reason(reason any) message.Message { return reasonPatterns.Recognize(fmt.Sprint(reason)) }
-
-// Job returns the reason why no process runs a job.
-func Job(text string) message.Message { return jobPatterns.Recognize(text) }
-
-// Subscription returns the problems of a subscription, which are joined by semicolons.
-func Subscription(text string) message.Message {
-	at := nextSubscriptionProblem.FindStringIndex(text)
-	if at == nil {
-		return subscriptionPatterns.Recognize(text)
-	}
-	return textWithNext.New(subscriptionPatterns.Recognize(text[:at[0]]), Subscription(text[at[0]+len("; "):]))
-}
-
-// Problem returns the text of an error, a warning or a wait.
-func Problem(text string) message.Message { return errorPatterns.Recognize(text) }
-
-// InError is like [Problem] for each part of a message that has no code.
-func InError(m message.Message) message.Message { return errorPatterns.RecognizeIn(m) }
-
-// OfError returns the text of an error with all codes that it has, or that [InError] finds.
-func OfError(err error) message.Message { return InError(message.OfError(err)) }

@@ -2,43 +2,6 @@ package phrase
 
 import "github.com/bluegreen-go/bluegreen/internal/message"
 
-// notes matches the notes of revisions, without the operator's reason.
-var notes = []message.Format{
-	message.Declare("note.create", "create"),
-	message.Declare("note.configure", "configure"),
-	message.Declare("note.delete", "delete"),
-	message.Declare("note.repair", "repair"),
-	message.Declare("note.gray", "gray rules"),
-	message.Declare("note.java", "Java routing"),
-	message.Declare("note.pass", "pass for %s"),
-	message.Declare("note.revoke", "revoke the passes of %s"),
-	message.Declare("note.broadcasts", "broadcasts for %c"),
-	message.Declare("note.activate", "activate"),
-	message.Declare("note.continue", "continue as %s"),
-	message.Declare("note.fence", "fence"),
-	message.Declare("note.open", "open %c"),
-	message.Declare("note.consumers", "consumers of %c join"),
-	message.Declare("note.share", "share %d:%d"),
-	message.Declare("note.promote", "promote %c"),
-	message.Declare("note.close-share", "close %c: no new decisions"),
-	message.Declare("note.close-passes", "close %c: no passes"),
-	message.Declare("note.close-broadcasts", "close %c: no broadcasts"),
-	message.Declare("note.close-work", "close %c: consumer groups and jobs moved"),
-	message.Declare("note.close-out", "close %c: out"),
-	message.Declare("note.abort-share", "abort %c: no share"),
-	message.Declare("note.abort-hard", "abort %c hard"),
-	message.Declare("note.abort-out", "abort %c: out"),
-	message.Declare("note.probe-counters", "probe: fresh counters of %c"),
-	message.Declare("note.probe-zero", "probe: second zero round of %c"),
-	message.Declare("note.probe-quiet", "probe: %c is quiet"),
-	message.Declare("note.zero", "zero %c"),
-	message.Declare("note.lift", "lift"),
-	message.Declare("note.undo", "undo to revision %d"),
-	message.Declare("note.finish-balance", "finish: both colours at stage full, share 1:1"),
-	message.Declare("note.finish", "finish: idle"),
-	message.Declare("note.abandon", "abandon: idle"),
-}
-
 // differences matches the refusals and details in a comparison of the two colours.
 var differences = []message.Format{
 	message.Declare("difference.still-called", "service %s still refers to %s; first release a version of %s without this reference"),

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -19,7 +20,7 @@ func membersWithoutSDK(it subscription, groups []Group) (blockers []Hold) {
 	for _, g := range groups {
 		for _, m := range g.Members {
 			if m.Stranger {
-				blockers = append(blockers, Hold{Service: it.service, Group: g.Name, Detail: "member " + m.Client + " runs without the SDK and would handle every message"})
+				blockers = append(blockers, Hold{Service: it.service, Group: g.Name, Detail: textNoSDK.New(m.Client)})
 			}
 		}
 	}
@@ -28,25 +29,25 @@ func membersWithoutSDK(it subscription, groups []Group) (blockers []Hold) {
 
 // missingTopic returns the blocker for a subscription whose topic has no route.
 func missingTopic(it subscription) Hold {
-	return Hold{Service: it.service, Group: it.key.Group, Detail: "no such topic: " + it.key.Topic + "; create it, or check its name and its brokers"}
+	return Hold{Service: it.service, Group: it.key.Group, Detail: textNoTopic.New(it.key.Topic)}
 }
 
 // unreadyGroups returns a blocker for each group that is not ready to own messages. The messages of a
 // group without members would wait, and a group without offsets could miss messages.
 func unreadyGroups(it subscription, groups []Group) (blockers []Hold) {
 	for _, g := range groups {
-		block := func(format string, args ...any) {
-			blockers = append(blockers, Hold{Service: it.service, Group: g.Name, Detail: fmt.Sprintf(format, args...)})
+		block := func(detail message.Message) {
+			blockers = append(blockers, Hold{Service: it.service, Group: g.Name, Detail: detail})
 		}
 		switch {
 		case len(g.Missing) > 0:
-			block("the group does not exist on broker %s", strings.Join(g.Missing, ", "))
+			block(textNoGroup.New(strings.Join(g.Missing, ", ")))
 		case g.Color == sdk.Neutral:
 		case !hasOffsets(g.Queues):
-			block("no offset is committed for topic %s", it.key.Topic)
+			block(textNoOffset.New(it.key.Topic))
 		}
 		if len(g.Members) == g.Strangers() {
-			block("no process consumes in this group%s", explainNoMembers(it, g.Color))
+			block(explainNoMembers(it, g.Color))
 		}
 	}
 	return blockers
@@ -64,19 +65,19 @@ func hasOffsets(queues []Queue) bool {
 }
 
 // explainNoMembers explains the missing members of a group by the processes that exist.
-func explainNoMembers(it subscription, color sdk.Color) string {
+func explainNoMembers(it subscription, color sdk.Color) message.Message {
 	if len(it.processes) == 0 {
-		return ""
+		return textNoMember.New()
 	}
 	if color == sdk.Neutral {
-		return "; if the consumers use a proxy in cluster mode, set --name-server to its remoting port"
+		return textNoMemberProxy.New()
 	}
 	for _, p := range it.processes {
 		if p.Identity.Color == color {
-			return ""
+			return textNoMember.New()
 		}
 	}
-	return fmt.Sprintf(": service %s has no %s process", it.service, color)
+	return textNoMemberColor.New(it.service, message.Color(color))
 }
 
 // outdatedProcesses returns a blocker for each process that does not follow the given revision of the history.
@@ -107,7 +108,7 @@ func outdatedProcess(p sdk.Report, revision int64) []Hold {
 	}
 	return []Hold{{
 		Service: p.Identity.Service, Host: p.Identity.Host, Process: p.Identity.Boot,
-		Detail: fmt.Sprintf("the process has revision %d of the migration history and needs revision %d", p.Messages.Revision, revision),
+		Detail: textBehind.New(p.Messages.Revision, revision),
 	}}
 }
 
@@ -141,7 +142,7 @@ func (r *backlog) check(it subscription, groups []Group, delayed map[string]int6
 		}
 		block := func(n int64, format string, args ...any) {
 			if n > 0 {
-				blockers = append(blockers, Hold{Service: it.service, Group: g.Name, Detail: fmt.Sprintf("%d ", n) + fmt.Sprintf(format, args...)})
+				blockers = append(blockers, Hold{Service: it.service, Group: g.Name, Detail: message.Text(fmt.Sprintf("%d ", n) + fmt.Sprintf(format, args...))})
 			}
 		}
 		for _, q := range g.Queues {

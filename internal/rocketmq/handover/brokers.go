@@ -51,7 +51,7 @@ func (h *Handover) unavailableBrokers(ctx context.Context, v *snapshot, it subsc
 		if !slices.Contains(seen, name) && !inventory.LacksTopic(ctx, name, it.key.Topic) {
 			blockers = append(blockers, Hold{
 				Service: it.service, Group: it.key.Group,
-				Detail: "broker " + name + " is unavailable and may have messages; if it will not return, add --gone-broker " + name,
+				Detail: textBrokerDown.New(name, name),
 			})
 		}
 	}

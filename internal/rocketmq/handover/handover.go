@@ -199,7 +199,7 @@ func (h *Handover) Status(ctx context.Context, target Target) ([]Status, error) 
 		case it.mode != "":
 			s.Holds = append(s.Holds, Hold{
 				Service: it.service, Group: it.key.Group,
-				Detail: fmt.Sprintf("the consumer is in %s mode, which needs a single group; run mq retire with --consumer-group %s", it.mode, it.key.Group),
+				Detail: textMode.New(it.mode, it.key.Group),
 			})
 		default:
 			s.Holds = slices.Concat(s.Holds, unreadyGroups(it, s.Groups), outdatedProcesses(it, v.history.Revision))

@@ -232,7 +232,7 @@ func TestOrderedConsumerKeepsOneGroup(t *testing.T) {
 		w.startProcessInMode(sdk.Identity{Service: "mail", Color: sdk.Green, Boot: "new mail", Host: "host"}, mq.Ordered)
 		time.Sleep(10 * time.Second)
 		got, err = w.migrator.Status(t.Context(), target)
-		if err != nil || len(got[0].Holds) != 1 || !strings.Contains(got[0].Holds[0].Detail, "run mq retire") || got[1].Mode != mq.Ordered || len(got[1].Holds) > 0 {
+		if err != nil || len(got[0].Holds) != 1 || !strings.Contains(got[0].Holds[0].Detail.String(), "run mq retire") || got[1].Mode != mq.Ordered || len(got[1].Holds) > 0 {
 			t.Errorf("got %+v, %v; want a blocker only for the subscription that was migrated before", got, err)
 		}
 	})

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -195,7 +196,7 @@ func (h *Handover) deleteLane(ctx context.Context, lane string, items []subscrip
 				return nil, err
 			}
 			for _, m := range group.Members {
-				blockers = append(blockers, Hold{Service: it.service, Group: group.Name, Detail: "member " + m.Client + " has not left the consumer group yet"})
+				blockers = append(blockers, Hold{Service: it.service, Group: group.Name, Detail: message.Text("member " + m.Client + " has not left the consumer group yet")})
 			}
 			blockers = append(blockers, h.unavailableBrokers(ctx, v, it, []Group{group})...) // they would keep the group
 		}

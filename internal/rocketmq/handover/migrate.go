@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/report/inventory"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -127,7 +128,7 @@ func (m *delegatedMigration) awaitAnswers(ctx context.Context, revision int64) {
 		for _, it := range m.pending(v, Single, Prepared) {
 			group, missing := it.key.Group, outdatedProcesses(it, revision)
 			if answer := it.answerOf(m.preparers[group]); answer == nil || answer.Revision < revision {
-				missing = append(missing, Hold{Service: it.service, Group: group, Detail: "process " + m.preparers[group] + " has not answered"})
+				missing = append(missing, Hold{Service: it.service, Group: group, Detail: message.Text("process " + m.preparers[group] + " has not answered")})
 			} else if answer.Error != "" {
 				m.obstacles[group] = answer.Error
 			}

@@ -84,7 +84,7 @@ func (h *Handover) FindReplays(ctx context.Context, target Target, span Span) ([
 			continue
 		}
 		for _, down := range h.unavailableBrokers(ctx, v, it, groups[i]) {
-			r.Omitted = down.Detail
+			r.Omitted = down.Detail.String()
 		}
 		if span.IsDeadLetters {
 			err = r.findDeadLetters(ctx, broker, span, v.history, groups[i])
@@ -106,7 +106,7 @@ func (it subscription) replayObstacle(groups []Group) string {
 	usesProxy := slices.ContainsFunc(it.processes, func(r sdk.Report) bool { return mq.SubscriberOf(&r, it.key.Group).UsesProxy })
 	switch {
 	case len(groups) == 0:
-		return missingTopic(it).Detail
+		return missingTopic(it).Detail.String()
 	case it.mode == mq.Broadcasting:
 		return "a broadcasting consumer has no retries"
 	case usesProxy:

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/wait/grace"
 	"github.com/bluegreen-go/bluegreen/internal/wait/pause"
 	"github.com/bluegreen-go/bluegreen/mq"
@@ -123,7 +124,7 @@ func (h *Handover) checkBacklogs(ctx context.Context, target Target, empty backl
 		if isAbandoned {
 			blockers = append(blockers, Hold{
 				Service: it.service, Group: it.key.Group,
-				Detail: "no process consumes topic " + it.key.Topic + "; start a consumer, or add --discard-backlog if the remaining messages are not needed",
+				Detail: message.Text("no process consumes topic " + it.key.Topic + "; start a consumer, or add --discard-backlog if the remaining messages are not needed"),
 			})
 		}
 	}
@@ -162,7 +163,7 @@ func (e backlogs) check(it subscription, groups []Group, delayed map[string]int6
 	}
 	left := r.check(it, groups, delayed, unavailable)
 	if len(left) == 0 && !r.isEmpty() {
-		left = []Hold{{Service: it.service, Group: it.key.Group, Detail: "the groups of " + it.key.Topic + " are empty; checking again before they are retired"}}
+		left = []Hold{{Service: it.service, Group: it.key.Group, Detail: message.Text("the groups of " + it.key.Topic + " are empty; checking again before they are retired")}}
 	}
 	return left
 }

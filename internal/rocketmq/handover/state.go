@@ -1,9 +1,9 @@
 package handover
 
 import (
-	"fmt"
 	"slices"
 
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -147,19 +147,22 @@ type Hold struct {
 	Service string `json:"service,omitempty" yaml:"service,omitempty"`
 	Group   string `json:"group,omitempty" yaml:"group,omitempty"`
 	// Host and Process identify a process that does not follow the history yet.
-	Host    string `json:"host,omitempty" yaml:"host,omitempty"`
-	Process string `json:"process,omitempty" yaml:"process,omitempty"`
-	Detail  string `json:"detail" yaml:"detail"`
+	Host    string          `json:"host,omitempty" yaml:"host,omitempty"`
+	Process string          `json:"process,omitempty" yaml:"process,omitempty"`
+	Detail  message.Message `json:"detail" yaml:"detail"`
 }
 
 // String returns the blocker as one line of text.
-func (h Hold) String() string {
-	where := h.Service
+func (h Hold) String() string { return h.Message().String() }
+
+// Message returns the text of [Hold.String] in the form that the panel translates.
+func (h Hold) Message() message.Message {
+	where := message.Text(h.Service)
 	if h.Host != "" {
-		where += fmt.Sprintf(" on %s [%s]", h.Host, h.Process)
+		where = textInProcess.New(where, h.Host, h.Process)
 	}
 	if h.Group != "" {
-		where += ", group " + h.Group
+		where = textInGroup.New(where, h.Group)
 	}
-	return where + ": " + h.Detail
+	return message.About.New(where, h.Detail)
 }

@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
 	"github.com/bluegreen-go/bluegreen/internal/wait/barrier"
 )
@@ -43,7 +44,7 @@ func (h *Handover) await(ctx context.Context, what string, check func(context.Co
 		Check: func(ctx context.Context) ([]Hold, error) {
 			blockers, err := check(ctx)
 			if last.Err = err; err != nil && !isPermanent(err) {
-				return []Hold{{Detail: err.Error()}}, nil
+				return []Hold{{Detail: message.OfError(err)}}, nil
 			}
 			last.Holds = blockers
 			return blockers, err

@@ -1,5 +1,5 @@
 // Package messagetest finds the declarations of messages in the sources of all modules. Programs have no list of them,
-// because services would pay for it when they start.
+// because services would pay for it when they start. The package also checks the Chinese text of a message.
 package messagetest
 
 import (

@@ -37,7 +37,7 @@ func List(ctx context.Context, c Coordinator, rules *sdk.Rules, service string) 
 		}
 		j, err := Read(ctx, c, rules, owner, name)
 		if err != nil {
-			j = &status.Job{Service: owner, Job: name, Error: status.Line(err)}
+			j = &status.Job{Service: owner, Job: name, Error: message.OfError(err).InOneLine()}
 		}
 		all = append(all, *j)
 	}
@@ -100,11 +100,10 @@ func computeStatus(o *job.Overview, rules *sdk.Rules) *status.Job {
 }
 
 // ClockProblems returns the reason if a shard waits for a trigger time in the future.
-func ClockProblems(j *status.Job) []string {
+func ClockProblems(j *status.Job) []message.Message {
 	for _, it := range j.Items {
 		if (job.Claim{Fire: it.Fire}).IsAhead(time.Now()) {
-			return []string{fmt.Sprintf("shard %d last ran for trigger time %s, which is in the future, and will not run before then: check the clocks of %s and of this machine",
-				it.Item, message.Stamp(it.Fire), it.Host)}
+			return []message.Message{textClockAhead.New(it.Item, message.Stamp(it.Fire), it.Host)}
 		}
 	}
 	return nil
@@ -127,7 +126,7 @@ func viewOfLaneRun(o *job.Overview, rules *sdk.Rules) *status.JobInLane {
 	case at >= 0:
 		run.Serving = o.Members[at].Lane
 	case len(o.Members) == 0:
-		run.Nobody = "no running process has the job"
+		run.Nobody = textNoProcess.New().String()
 	default:
 		run.Nobody = fmt.Sprintf("the processes that serve lane %s do not have %d shards, or may not run the job", run.Lane, a.Definition.Items)
 	}
@@ -203,37 +202,39 @@ func (s *statusBuilder) viewOfShard(it job.ItemStatus, next string) status.JobIt
 }
 
 // blockers returns the reasons why no process can start a shard.
-func (s *statusBuilder) blockers() (why []string) {
+func (s *statusBuilder) blockers() (why []message.Message) {
 	if s.Hold != nil {
-		why = append(why, fmt.Sprintf("the job is paused since %s %s", message.Stamp(s.Hold.At), s.Hold))
+		why = append(why, textPaused.New(message.Stamp(s.Hold.At), s.Hold.AuthorAndReason()))
 	}
 	if slices.ContainsFunc(s.Members, func(m status.JobMember) bool { return m.Runs }) {
 		return why
 	}
 	if len(s.Members) == 0 {
-		return append(why, "no running process has the job")
+		return append(why, textNoProcess.New())
 	}
 	if !slices.ContainsFunc(s.Members, func(m status.JobMember) bool { return m.Lane == "" }) {
 		lane := s.Members[0].Lane
-		return append(why, fmt.Sprintf("only processes in lanes have the job: run it with bluegreen job run %s %s --lane %s", s.Service, s.Job, lane))
+		return append(why, textOnlyLanes.New(s.Service, s.Job, lane))
 	}
-	var below, other []string
+	var below, other []message.Message
 	for _, c := range s.Colors {
-		switch {
+		switch color := message.Color(c.Color); {
+		case !c.Runs && c.Processes == 1:
+			below = append(below, textAtStageOne.New(color, c.Stage))
 		case !c.Runs:
-			below = append(below, fmt.Sprintf("%s (%s) is at stage %s", c.Color, status.Count(c.Processes), c.Stage))
+			below = append(below, textAtStage.New(color, c.Processes, c.Stage))
 		case c.Processes == 0:
-			below = append(below, c.Color.String()+" has no process with the job")
+			below = append(below, textColorLacksJob.New(color))
 		default:
-			other = append(other, c.Color.String())
+			other = append(other, color)
 		}
 	}
 	if len(other) == 0 {
-		return append(why, "no process may run the job: "+strings.Join(below, ", "))
+		return append(why, textNoneMayRun.New(message.JoinWith(textBothColors, below...)))
 	}
-	colors := strings.Join(other, " and ")
+	colors := message.JoinWith(textAnd, other...)
 	if s.Revision == 0 {
-		return append(why, colors+" may run the job, but has not published its definition yet")
+		return append(why, textUnpublished.New(colors))
 	}
-	return append(why, "the processes of "+colors+" have another definition of the job, which replaces the current definition soon after their next trigger time")
+	return append(why, textOtherDefinition.New(colors))
 }

@@ -36,7 +36,7 @@ func Load() (map[string]*Views, error) {
 			"t": w.Text, "time": i18n.Time, "color": w.Color, "path": url.PathEscape,
 			"message": w.Message, "translate": w.Translate, "times": i18n.WithTimes, "duration": v.formatDuration,
 			"error": phrase.OfError, "inerror": phrase.InError, "problem": phrase.Problem, "line": w.Line,
-			"note": phrase.Note, "difference": phrase.Difference, "job": phrase.Job, "subscription": phrase.Subscription, "routing": phrase.Routing, "reason": phrase.Reason,
+			"note": phrase.Note, "difference": phrase.Difference, "reason": describeReason,
 			"rowid": rowID, "tab": newSelectedTab, "move": v.MoveTitle, "moveeffect": v.moveEffect, "blocked": v.blockerTitle,
 			"both": func() []sdk.Color { return sdk.Colors[:] }, "add": func(a, b int) int { return a + b },
 		}).ParseFS(templateFiles, "templates/*.html")

@@ -3,6 +3,7 @@ package state
 import (
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -26,7 +27,7 @@ type Subscription struct {
 	State   SubscriptionState
 	// Base, Blue and Green are the consumer groups of the subscription.
 	Base, Blue, Green ConsumerGroup
-	Problem           string // why the subscription cannot be read, or a problem that it has
+	Problem           message.Message // why the subscription cannot be read, or a problem that it has
 }
 
 // ConsumerGroup is one consumer group of a [Subscription].

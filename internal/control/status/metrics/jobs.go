@@ -28,7 +28,7 @@ func (e *Exporter) jobMetrics(ctx context.Context) metricList {
 		switch j := &jobs[i]; {
 		case j.Overdue != nil:
 			b.add(jobOverdue, time.Since(j.Overdue.DueAt).Seconds(), j.Service, j.Job)
-		case j.Error != "", slices.ContainsFunc(j.Items, func(it status.JobItem) bool { return it.State == status.ItemUnreadable }):
+		case !j.Error.IsZero(), slices.ContainsFunc(j.Items, func(it status.JobItem) bool { return it.State == status.ItemUnreadable }):
 			isComplete = false
 		default:
 			b.add(jobOverdue, 0, j.Service, j.Job)

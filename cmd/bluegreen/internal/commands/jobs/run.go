@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -14,6 +13,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/session"
 	"github.com/bluegreen-go/bluegreen/internal/control/status"
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/job"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -74,7 +74,7 @@ func runJob(ctx context.Context, client *session.Client, jobs *jobReader, e jobE
 		blockers = s.laneRunBlockers(e.lane)
 	}
 	if len(blockers) > 0 {
-		fmt.Fprintln(client.Out.Stderr, "no shard can start yet:", strings.Join(blockers, "; "))
+		fmt.Fprintln(client.Out.Stderr, "no shard can start yet:", message.Join(blockers...))
 	}
 	if !e.shouldWait || client.IsDryRun {
 		return nil
@@ -104,12 +104,12 @@ func resolveColorFlag(ctx context.Context, jobs *jobReader, e jobEditArgs) (lane
 }
 
 // laneRunBlockers returns the reasons why the newest run in a lane does not start.
-func (s *jobStatus) laneRunBlockers(lane string) (why []string) {
+func (s *jobStatus) laneRunBlockers(lane string) (why []message.Message) {
 	if s.Hold != nil {
-		why = []string{s.Nobody[0]}
+		why = []message.Message{s.Nobody[0]}
 	}
 	if run := s.InLane; run != nil && run.Lane == lane && run.Nobody != "" {
-		why = append(why, run.Nobody)
+		why = append(why, message.Text(run.Nobody))
 	}
 	return why
 }

@@ -66,8 +66,8 @@ func listJobs(ctx context.Context, out *printer.Printer, jobs *jobReader, servic
 func writeJobs(out io.Writer, all []*jobStatus) {
 	rows := [][]string{{"SERVICE", "JOB", "SCHEDULE", "SHARDS", "PROCESSES", "PAUSED", "LAST RUN", "NEXT"}}
 	for _, s := range all {
-		if s.Error != "" {
-			rows = append(rows, []string{s.Service, s.Job, "?", "?", "?", "?", "?", s.Error})
+		if !s.Error.IsZero() {
+			rows = append(rows, []string{s.Service, s.Job, "?", "?", "?", "?", "?", s.Error.String()})
 			continue
 		}
 		hold := "-"
@@ -139,7 +139,7 @@ func (s *jobStatus) describeNextRun() string {
 		why = why[1:]
 	}
 	if len(why) > 0 {
-		return "blocked: " + strings.Join(why, "; ")
+		return "blocked: " + message.Join(why...).String()
 	}
 	var parts []string
 	rest := 0
@@ -184,7 +184,7 @@ never run.`,
 					return err
 				}
 				if err := connect.CheckWritable(cmd.Context(), jobs.Coordinator); err != nil {
-					s.Nobody = append(s.Nobody, status.Line(err)+"; only jobs without claims run")
+					s.Nobody = append(s.Nobody, textNoClaims.New(message.OfError(err).InOneLine()))
 				}
 				if g.Out.IsStructured() {
 					return g.Out.Encode(s)

@@ -123,14 +123,14 @@ const (
 	pollIntervalPerShard = 5 * time.Millisecond
 )
 
-func newRunTimeoutError(e jobEditArgs, after time.Duration, blockers []string, holds []fleet.Blocker, cause error) error {
+func newRunTimeoutError(e jobEditArgs, after time.Duration, blockers []message.Message, holds []fleet.Blocker, cause error) error {
 	var text strings.Builder
 	fmt.Fprintf(&text, "service %s, job %s: waited %s for the run", e.service, e.job, after.Round(time.Millisecond))
 	if cause != nil {
 		fmt.Fprintf(&text, " (%v)", cause)
 	}
 	for _, why := range blockers {
-		text.WriteString("\n  no shard can start: " + why)
+		text.WriteString("\n  no shard can start: " + why.String())
 	}
 	for i, h := range holds {
 		if i == printer.MaxListedItems {

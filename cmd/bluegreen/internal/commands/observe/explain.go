@@ -103,7 +103,7 @@ func formatExplanation(e *status.Explanation, later bool) string {
 		rows = append(rows, []string{"  caller", e.Caller.Process})
 	}
 	for _, o := range e.Behind {
-		rows = append(rows, []string{"  caller is behind", o})
+		rows = append(rows, []string{"  caller is behind", o.String()})
 	}
 	rows = append(rows, []string{"  1 carried decisions", formatCarriedDecisions(e)},
 		[]string{"  2 service", formatCalledService(e)},
@@ -132,7 +132,7 @@ func formatCarriedDecisions(e *status.Explanation) string {
 		}
 		parts = append(parts, part)
 	}
-	return strings.Join(parts, ", ") + " (" + e.CarriedBy + ")"
+	return strings.Join(parts, ", ") + " (" + e.CarriedBy.String() + ")"
 }
 
 func formatCalledService(e *status.Explanation) string {
