@@ -12,7 +12,7 @@ import (
 )
 
 // ErrNoJob reports that no process has run a job of that name yet.
-var ErrNoJob = message.DeclareError("damage.no-job", "no such job")
+var ErrNoJob = message.DeclareError("damage.no-job.v2", "no such job")
 
 // Admin controls the jobs of a service from outside its processes. Its methods may be called
 // concurrently.

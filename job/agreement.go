@@ -14,7 +14,7 @@ import (
 )
 
 // ErrAgreement reports that the document of a job cannot be read.
-var ErrAgreement = message.DeclareError("damage.agreement", "invalid agreement")
+var ErrAgreement = message.DeclareError("damage.agreement.v2", "invalid agreement")
 
 // Agreement is the document of a job, which all processes of the service share. The first of the
 // members that may run the job keeps it up to date. Operators change it to pause the job or

@@ -16,7 +16,7 @@ import (
 
 // Errors of histories. They are wrapped with the invalid value and its position.
 var (
-	ErrHistory   = message.DeclareError("damage.migration", "invalid migration history")
+	ErrHistory   = message.DeclareError("damage.migration.v2", "invalid migration history")
 	ErrRewritten = errors.New("the migration history was rewritten")
 )
 

@@ -23,7 +23,7 @@ const (
 var Colors = [...]Color{Blue, Green}
 
 // ErrUnknownColor is returned for a colour that is neither blue nor green.
-var ErrUnknownColor = message.DeclareError("value.unknown-color", "unknown colour")
+var ErrUnknownColor = message.DeclareError("value.unknown-color.v2", "unknown colour")
 
 // ParseColor parses "blue" or "green" in upper or lower case; "" is [Neutral].
 func ParseColor(s string) (Color, error) {

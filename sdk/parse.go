@@ -30,8 +30,8 @@ var supportedFeatures = map[string]bool{featureEntryRules: true, featureTenantRi
 var (
 	ErrEmptyDocument   = message.DeclareError("document.empty", "document is empty")
 	ErrTooLarge        = message.DeclareError("document.too-large", "document is too large")
-	ErrUnknownFeature  = message.DeclareError("rules.unknown-feature", "requires a feature that this version does not know")
-	ErrUnknownVersion  = message.DeclareError("rules.unknown-version", "unknown apiVersion")
+	ErrUnknownFeature  = message.DeclareError("rules.unknown-feature.v2", "requires a feature that this version does not know")
+	ErrUnknownVersion  = message.DeclareError("rules.unknown-version.v2", "unknown apiVersion")
 	ErrInvalidDocument = message.DeclareError("document.invalid", "invalid document")
 )
 
@@ -183,7 +183,7 @@ func checkRequires(apiVersion string, requires []string) error {
 	}
 	for _, f := range requires {
 		if !supportedFeatures[f] {
-			return &FieldError{Field: "requires", Err: fmt.Errorf("%w: %q", ErrUnknownFeature, f)}
+			return &FieldError{Field: "requires", Err: textWithName.NewError(ErrUnknownFeature, f)}
 		}
 	}
 	return nil

@@ -36,7 +36,7 @@ const (
 )
 
 // errFalseConflict calls for [Nacos.publishOverDuplicate].
-var errFalseConflict = message.DeclareError("nacos.false-conflict", "the server has rejected a correct comparison")
+var errFalseConflict = message.DeclareError("nacos.false-conflict.v2", "the server has rejected a correct comparison")
 
 // embeddedCluster publishes to a cluster with embedded storage. Its methods may be called concurrently.
 type embeddedCluster struct {

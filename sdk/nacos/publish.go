@@ -22,7 +22,7 @@ var (
 	// replace. It wraps [sdk.ErrConflict].
 	ErrConflict = fmt.Errorf("nacos: %w", sdk.ErrConflict)
 	// ErrUncertain means that the publish may have succeeded, or may still succeed.
-	ErrUncertain = message.DeclareError("nacos.uncertain", "nacos: it is not known whether the document was published")
+	ErrUncertain = message.DeclareError("nacos.uncertain.v2", "nacos: it is not known whether the document was published")
 	// ErrNoCAS means that the server ignores compare-and-set: Nacos before 2.3.2 with its embedded storage.
 	ErrNoCAS error = permanentError{message.DeclareError("nacos.no-cas", "nacos: the server ignores compare-and-set (with the embedded storage, Nacos 2.3.2 or later is needed; or use MySQL)")}
 )

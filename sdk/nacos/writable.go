@@ -14,7 +14,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-var errCannotWrite = message.DeclareError("nacos.cannot-write", "Nacos answers but cannot write")
+var errCannotWrite = message.DeclareError("nacos.cannot-write.v2", "Nacos answers but cannot write")
 
 // explainFailedWrite returns the error for a publish after which the server still serves the old document.
 func explainFailedWrite(cause error) error {

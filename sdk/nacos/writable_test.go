@@ -5,7 +5,11 @@ import (
 	"testing"
 
 	"github.com/bluegreen-go/bluegreen/devstack"
+	"github.com/bluegreen-go/bluegreen/internal/message"
+	"github.com/bluegreen-go/bluegreen/internal/nacos/configclient"
+	"github.com/bluegreen-go/bluegreen/internal/nacos/refusal"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/messagetest"
 	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -35,5 +39,16 @@ func TestFailedWritesNameTheirCause(t *testing.T) {
 			got := kind{errors.Is(err, sdk.ErrPermanent), errors.Is(err, ErrUncertain), errors.Is(err, errCannotWrite)}
 			return got == want && (n.CheckWritable(ctx) != nil) == want.cannotWrite
 		})
+	}
+}
+
+func TestFailedWritesAreTranslatedExceptTheWordsOfNacos(t *testing.T) {
+	for want, cause := range map[string]error{
+		"Nacos 有响应，但无法写入：它的数据库是只读的":       configclient.ErrReadOnly,
+		"Nacos 正在限流：Tps Flow restricted":  refusal.FromAnswer(500, "Tps Flow restricted"),
+		"无法确定配置是否已写入 Nacos：服务端返回了错误码 500": refusal.FromAnswer(500, ""),
+		"Nacos 有响应，但无法写入：它连不上数据库":         configclient.ErrNoDatabase,
+	} {
+		messagetest.WantChinese(t, message.OfError(explainFailedWrite(cause)), want)
 	}
 }

@@ -21,7 +21,7 @@ const (
 )
 
 // ErrNotAnswered means that a redirect or a sign-in page came instead of an answer. A retry does not help.
-var ErrNotAnswered = message.DeclareError("query.not-answered", "the request has not reached its receiver")
+var ErrNotAnswered = message.DeclareError("query.not-answered.v2", "the request has not reached its receiver")
 
 // Client sends requests. The zero value is ready for use, and it may be used concurrently.
 type Client struct {

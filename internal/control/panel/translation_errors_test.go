@@ -2,7 +2,6 @@ package panel
 
 import (
 	"context"
-	"errors"
 	"go/ast"
 	"go/parser"
 	"go/token"
@@ -22,23 +21,19 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/preflight/difference"
 	"github.com/bluegreen-go/bluegreen/internal/control/status"
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
-	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/message/phrase"
 	"github.com/bluegreen-go/bluegreen/internal/test/memnet"
+	"github.com/bluegreen-go/bluegreen/internal/test/messagetest"
 	"github.com/bluegreen-go/bluegreen/sdk"
+	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-var (
-	markupRegexp  = regexp.MustCompile(`(?s)<textarea.*?</textarea>|<pre class="diff".*?</pre>|<[^>]*>`)
-	commandRegexp = regexp.MustCompile(`bluegreen( [\w.=-]+)+`)
-	englishRegexp = regexp.MustCompile(`\b[a-z]{2,}( [a-z]+)+\b`)
-)
+var markupRegexp = regexp.MustCompile(`(?s)<textarea.*?</textarea>|<pre class="diff".*?</pre>|<[^>]*>`)
 
 // wantNoEnglish fails if a page has two English words in a row, outside of documents and commands.
 func wantNoEnglish(t *testing.T, name, page string) {
 	t.Helper()
-	text := commandRegexp.ReplaceAllString(html.UnescapeString(markupRegexp.ReplaceAllString(page, "|")), "|")
-	if found := englishRegexp.FindAllString(text, -1); len(found) > 0 {
+	if found := messagetest.FindEnglish(html.UnescapeString(markupRegexp.ReplaceAllString(page, "|"))); len(found) > 0 {
 		t.Errorf("%s: got the English texts %q, want Chinese", name, found)
 	}
 }
@@ -120,25 +115,25 @@ func TestChinesePagesTranslateErrorsOfPlans(t *testing.T) {
 	})
 }
 
-func TestChinesePagesTranslateJobsAndExplanations(t *testing.T) {
+func TestChinesePagesTranslateExplanations(t *testing.T) {
 	memnet.Test(t, func(t *testing.T) {
-		e := newTestPanel(t, WithJobs(func(context.Context) ([]status.Job, error) {
-			return []status.Job{{Service: "order", Job: "daily_1", Nobody: []string{
-				"the job is paused since 2026-01-02 03:04:05 UTC by ann: 对账",
-				"no process may run the job: blue (2 processes) is at stage out, green has no process with the job",
-			}}}, nil
-		}), WithExplain(func(context.Context, status.Question) ([]status.Explanation, error) {
-			return []status.Explanation{{
-				Service: "order", CarriedBy: "decided as for a new request with seed 7", Behind: []string{"checkout (has revision 1; the published revision is 2)"},
-				Decision: status.Decision{Channel: "checkout", Color: sdk.Blue, From: sdk.Blue, Reason: sdk.ByShare},
-			}}, nil
-		}))
+		x := status.Explainer{
+			Instances: func(context.Context, string) ([]status.Instance, error) { return nil, nil },
+			Parse: func(text string) (sdk.Seed, bool, []sdk.Decision, error) {
+				return tracing.Parse(text, nil)
+			},
+		}
+		e := newTestPanel(t, WithExplain(func(ctx context.Context, q status.Question) ([]status.Explanation, error) { return x.Explain(ctx, q) }))
+		x.Store = e.store
+		if _, err := e.store.Activate(t.Context(), "checkout", sdk.Release{ID: "r1", Stable: sdk.Green}); err != nil {
+			t.Fatal(err)
+		}
 		b := e.browser().withHeader("Accept-Language", "zh")
-		b.awaitText("/jobs", "蓝组（2 个实例）处于 out 阶段，绿组没有实例注册该任务", `<time datetime="2026-01-02T03:04:05Z">`)
-		wantNoEnglish(t, "jobs", b.get("/jobs"))
 		page := b.get("/explain?to=order")
-		wantContains(t, page, "按种子为 7 的新请求计算", "按流量比例")
-		wantNoEnglish(t, "explain", page)
+		wantContains(t, page, "的新请求计算", "没有存活")
+		_, refusal := b.do("GET", "/explain?to=order&text=checkout:x:1", nil)
+		wantContains(t, refusal, "表示蓝绿组的字母无效")
+		wantNoEnglish(t, "explain", page+refusal)
 	})
 }
 
@@ -166,89 +161,49 @@ func TestRefusedDifferencesAreTranslated(t *testing.T) {
 	})
 }
 
-func TestWaitsForPodsAreTranslatedExceptTheWordsOfKubernetes(t *testing.T) {
-	zh := loadChinese(t)
-	for text, want := range map[string]string{
-		"Deployment a has 1 of 2 pods ready":                                           "Deployment a 的 2 个 Pod 中有 1 个就绪",
-		"Deployment a has 1 of 2 pods ready: pod b: running, but not ready":            "Deployment a 的 2 个 Pod 中有 1 个就绪：Pod b：已运行，但未就绪",
-		"Deployment a has 1 of 2 pods ready: pod b: container c: Err: no such host":    "Deployment a 的 2 个 Pod 中有 1 个就绪：Pod b：容器 c：Err: no such host",
-		"pods are missing: Deployment a is not updated yet: context deadline exceeded": "Pod 不足：Deployment a 尚未更新: context deadline exceeded",
-		"dial tcp: connection refused":                                                 "dial tcp: connection refused",
+// The panel shows the errors of these files, so each one needs a declared message.
+func TestErrorsThatThePanelShowsHaveCodes(t *testing.T) {
+	onlyForCommands := regexp.MustCompile(`_test\.go$|/store/(lanes|lists|backup|backup_restore|missing)\.go$|/release/(repeat|stages)\.go$`)
+	for folder, files := range map[string]string{
+		"internal/control":                 "panel/actions/* panel/pages/* panel/state/* plan/* plan/batch/* release/* release/*/* store/* store/transition/*",
+		"internal/control/store/documents": "history history_archive",
+		"internal/control/fleet/roster":    "document pages roster",
+		"internal/control/verdict":         "promquery/promquery",
+		"sdk":                              "channel entry parse pass rings rules state",
+		"sdk/nacos":                        "abilities agents codec list originals publish selftest watchagents writable",
+		"internal/input":                   "fields/*",
+		"internal/rules":                   "condition/* follow/revision",
+		"internal/nacos":                   "configclient/errors naming/naming naming/request",
+		"internal/rocketmq/remoting":       "client cluster conn existence nameservers",
+		"tracing":                          "text",
 	} {
-		if got := zh.Translate(phrase.InError(message.Text(text))); got != want {
-			t.Errorf("got %q, want %q", got, want)
-		}
-	}
-}
-
-// The panel shows the errors of these packages. Each one needs a declared message, or a pattern in package phrase.
-func TestErrorsInTheCodeHaveTranslations(t *testing.T) {
-	const folders = "internal/actions internal/pages internal/state ../plan ../batch ../run ../run/internal/* ../store/internal/*"
-	onlyForCommands := regexp.MustCompile(`_test\.go$|/(lanes|lists|inspect)/|backup/(backup|restore)\.go$|processes/missing\.go$|run/(repeat|types|record)\.go$`)
-	samples := strings.NewReplacer("%q", `"X"`, "%d", "1", "%s", "X", "%v", "X", "%w", "X", "%%", "%")
-	zh, count := loadChinese(t), 0
-	for folder := range strings.FieldsSeq(folders) {
-		paths, _ := filepath.Glob(folder + "/*.go")
-		for _, path := range slices.DeleteFunc(paths, onlyForCommands.MatchString) {
-			for _, format := range readErrorFormats(t, path) {
-				count++
-				wantNoEnglish(t, path, zh.ErrorLine(errors.New(samples.Replace(format))))
+		for file := range strings.FieldsSeq(files) {
+			paths, _ := filepath.Glob(filepath.Join("../../..", folder, file+".go"))
+			if len(paths) == 0 {
+				t.Errorf("%s has no %s.go: the test does not fit the code", folder, file)
+			}
+			for _, path := range slices.DeleteFunc(paths, onlyForCommands.MatchString) {
+				for _, format := range readErrorFormats(t, path) {
+					wantNoEnglish(t, path, format)
+				}
 			}
 		}
 	}
-	if count < 20 {
-		t.Errorf("got only %d errors: the test does not fit the code", count)
-	}
 }
 
-// The panel shows the errors of these files when a document is damaged, or a server or a process has a fault.
-func TestFaultsInTheCodeHaveTranslations(t *testing.T) {
-	samples := strings.NewReplacer("%q", `"X"`, "%d", "1", "%s", "X", "%v", "X", "%w", "X", "colour %s", "colour blue")
-	zh := loadChinese(t)
-	for folder, files := range map[string]string{
-		"sdk":                                "channel entry parse pass rings rules state",
-		"internal/rules/condition":           "agent condition leaf window",
-		"sdk/nacos":                          "abilities agents codec list originals publish selftest watchagents writable",
-		"internal/control/store/documents":   "history history_archive",
-		"internal/control/fleet/roster":      "document pages roster",
-		"internal/rules/follow":              "revision",
-		"internal/nacos":                     "configclient/errors naming/naming naming/request",
-		"internal/control/verdict/promquery": "promquery",
-		"internal/rocketmq/remoting":         "client cluster conn existence nameservers",
-		"tracing":                            "text",
-	} {
-		var formats []string
-		for file := range strings.FieldsSeq(files) {
-			formats = append(formats, readErrorFormats(t, filepath.Join("../..", folder, file+".go"))...)
-		}
-		if len(formats) == 0 {
-			t.Errorf("%s has no errors: the test does not fit the code", folder)
-		}
-		// A text that begins with %w continues another error. Its words are checked in package phrase.
-		for _, format := range slices.DeleteFunc(formats, func(f string) bool { return strings.HasPrefix(f, "%w") }) {
-			wantNoEnglish(t, folder+": "+format, zh.ErrorLine(errors.New(samples.Replace(format))))
-		}
-	}
-}
-
-// readErrorFormats returns the literal texts that a file passes to fmt.Errorf, errors.New and the validator of the SDK.
+// readErrorFormats returns the literal texts that a file passes to fmt.Errorf and errors.New.
 func readErrorFormats(t *testing.T, path string) (formats []string) {
 	t.Helper()
 	file, err := parser.ParseFile(token.NewFileSet(), path, nil, parser.SkipObjectResolution)
 	if err != nil {
 		t.Fatal(err)
 	}
-	formatPositions := map[string]int{"fmt.Errorf": 0, "errors.New": 0, "v.check": 2}
 	for node := range ast.Preorder(file) {
 		call, isCall := node.(*ast.CallExpr)
-		if !isCall {
+		if !isCall || !slices.Contains([]string{"fmt.Errorf", "errors.New"}, types.ExprString(call.Fun)) {
 			continue
 		}
-		position, hasFormat := formatPositions[types.ExprString(call.Fun)]
-		if !hasFormat {
-			continue
-		}
-		if literal, isLiteral := call.Args[position].(*ast.BasicLit); isLiteral {
+		if literal, isLiteral := call.Args[0].(*ast.BasicLit); isLiteral {
 			format, _ := strconv.Unquote(literal.Value) // the parser has checked it
 			formats = append(formats, format)
 		}

@@ -95,6 +95,6 @@ var (
 	textWantURLVariable      = message.Declare("plan.want-url-variable", "want the name of an environment variable, such as CHAT_URL")
 	textWrongAPIVersion      = message.Declare("plan.wrong-api-version", "%q (want %q)")
 	textNotHundredths        = message.Declare("value.not-hundredths", "%q is not a percentage: want 0 to 100, with two decimals at most")
-	textNotSteps             = message.Declare("value.not-steps", "%q is not a list of steps: want a list such as [5, 50], doubling or fifths%v")
-	textNotFormat            = message.Declare("value.not-format", "%q is not a format: want %s or %s%v")
+	textNotSteps             = message.Declare("value.not-steps.v2", "%q is not a list of steps: want a list such as [5, 50], doubling or fifths%v")
+	textNotFormat            = message.Declare("value.not-format.v2", "%q is not a format: want %s or %s%v")
 )

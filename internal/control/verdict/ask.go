@@ -272,7 +272,7 @@ func answerForQueryError(err error) Answer {
 
 var (
 	errNonNumericResult = message.DeclareError("obstacle.query-not-numeric", "the query must return a scalar or an instant vector")
-	errPartialResult    = message.DeclareError("obstacle.query-partial", "the server warns that the query result may be incomplete")
+	errPartialResult    = message.DeclareError("obstacle.query-partial.v2", "the server warns that the query result may be incomplete")
 )
 
 // queryResultValues returns the results of a query as numbers.

@@ -112,6 +112,6 @@ var (
 	textErrorsInRequests      = message.Declare("gate.errors-in-requests", "%s, in %.0f requests (max %g)")
 	textUptime                = message.Declare("gate.uptime", "%s has run for %s of the required %s")
 	textManyResults           = message.Declare("gate.many-results", "the query returned %d results for %s, but a comparison needs exactly one")
-	textGateVariableUnset     = message.Declare("obstacle.gate-variable-unset", "headersFromEnv.%s: the variable %s is not set; set it for the process that runs the release")
+	textGateVariableUnset     = message.Declare("obstacle.gate-variable-unset.v2", "headersFromEnv.%s: the variable %s is not set; set it for the process that runs the release")
 	textPrometheusAddress     = message.Declare("obstacle.prometheus-address", "invalid address of Prometheus: %w")
 )

@@ -14,7 +14,7 @@ var (
 	textWantNumber      = message.Declare("value.want-number", "a number such as 2.5")
 	textWantPercentage  = message.Declare("value.want-percentage", "a number such as 5 or 0.5")
 	textNotPercentage   = message.Declare("value.not-percentage", "%q is not a percentage: want %v")
-	textNotBoolean      = message.Declare("value.not-boolean", "%q is neither true nor false: want true or false%v")
+	textNotBoolean      = message.Declare("value.not-boolean.v2", "%q is neither true nor false: want true or false%v")
 	textWantDuration    = message.Declare("value.want-duration", "a duration such as 30s, 5m or 1h30m")
 	textWantTime        = message.Declare("value.want-time", "a date such as 2026-12-24, or a time such as 2026-12-24T08:00:00Z")
 	textNoUnit          = message.Declare("value.no-unit", "%q has no unit: want %s or %s")

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"unicode"
 
 	"github.com/bluegreen-go/bluegreen/internal/message"
 )
@@ -26,13 +25,10 @@ const (
 	maxLineBytes = 4096
 )
 
-// newPatterns omits formats without words, which would match any text.
 func newPatterns(formats []message.Format) (all patterns) {
 	for _, f := range formats {
 		verbs, fixed := f.Split()
-		if strings.ContainsFunc(strings.Join(fixed, ""), unicode.IsLetter) {
-			all = append(all, pattern{f, verbs, fixed, sync.OnceValue(func() *regexp.Regexp { return compile(verbs, fixed) })})
-		}
+		all = append(all, pattern{f, verbs, fixed, sync.OnceValue(func() *regexp.Regexp { return compile(verbs, fixed) })})
 	}
 	size := func(p pattern) int { return len(strings.Join(p.fixed, "")) }
 	slices.SortFunc(all, func(a, b pattern) int { return cmp.Or(size(b)-size(a), cmp.Compare(a.Code, b.Code)) })
@@ -49,16 +45,16 @@ func compile(verbs, fixed []string) *regexp.Regexp {
 	for i, verb := range verbs {
 		argument := `\S+?` // a few fixed words identify a text only if its values are single words
 		switch {
+		case isNested(verb) && i == 0 && fixed[0] == "":
+			argument = `(?:[^:]|:\S)*?` // what precedes a colon is the subject of the whole text
 		case isNested(verb):
 			argument = `.*?`
 		case verb == "%d":
 			argument = `-?\d+`
 		case verb == "%q":
 			argument = `"(?:[^"\\]|\\.)*"|\[.*?\]`
-		case isSentence && i == len(verbs)-1 && fixed[i+1] == "":
-			argument = `.*`
 		case isSentence:
-			argument = `(?:[^:]|:\S)*?` // a colon and a space end the subject of an error
+			argument = `(?:[^:;]|[:;]\S)*?` // a joint ends the value
 		}
 		expression.WriteString(regexp.QuoteMeta(fixed[i]) + "(" + argument + ")")
 	}

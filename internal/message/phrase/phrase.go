@@ -91,11 +91,14 @@ func Note(text string) message.Message {
 	for n := min(len(parts), 2); n > 0; n-- { // the name of a step has at most one separator
 		step, isKnown := notePatterns().match(strings.Join(parts[:n], separator), 0)
 		switch {
-		case isKnown && n == len(parts):
+		case !isKnown || slices.ContainsFunc(step.Args(), hasSpace): // the arguments of a step are names and numbers
+		case n == len(parts):
 			return step
-		case isKnown:
+		default:
 			return textWithReason.New(step, strings.Join(parts[n:], separator))
 		}
 	}
 	return message.Text(text)
 }
+
+func hasSpace(m message.Message) bool { return strings.Contains(m.String(), " ") }

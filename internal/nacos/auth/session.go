@@ -58,7 +58,7 @@ func NewSession(ctx context.Context, library Library, cfg constant.ClientConfig,
 }
 
 // ErrNoServers means that nacos-sdk-go has no address. Only an address server can leave its list empty.
-var ErrNoServers = message.DeclareError("nacos.no-servers", "the address server lists no Nacos server; check BLUE_GREEN_NACOS_ENDPOINT, or set BLUE_GREEN_NACOS_ADDR instead")
+var ErrNoServers = message.DeclareError("nacos.no-servers.v2", "the address server lists no Nacos server; check BLUE_GREEN_NACOS_ENDPOINT, or set BLUE_GREEN_NACOS_ADDR instead")
 
 var errNoRAMCredentials = &refusal.Error{Cause: refusal.LoginIncomplete, Text: textNoRAMCredentials.New()}
 

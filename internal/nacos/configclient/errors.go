@@ -17,12 +17,12 @@ const (
 // Failures of the database of Nacos. They replace the server's message, which has a whole SQL statement
 // and may quote the document.
 var (
-	ErrReadOnly   = message.DeclareError("nacos.read-only", "its database is read-only")
-	ErrNoDatabase = message.DeclareError("nacos.no-database", "it cannot reach its database")
+	ErrReadOnly   = message.DeclareError("nacos.read-only.v2", "its database is read-only")
+	ErrNoDatabase = message.DeclareError("nacos.no-database.v2", "it cannot reach its database")
 
-	errCharacter = message.DeclareError("nacos.character", "the database of Nacos cannot store a character of the text, such as an emoji; write it as an escape, or convert the tables to utf8mb4")
-	errTooLong   = message.DeclareError("nacos.too-long", "the name or the text is too long for the database of Nacos")
-	errExists    = message.DeclareError("nacos.exists", "the document already exists")
+	errCharacter = message.DeclareError("nacos.character.v2", "the database of Nacos cannot store a character of the text, such as an emoji; write it as an escape, or convert the tables to utf8mb4")
+	errTooLong   = message.DeclareError("nacos.too-long.v2", "the name or the text is too long for the database of Nacos")
+	errExists    = message.DeclareError("nacos.exists.v2", "the document already exists")
 )
 
 var databaseErrors = []struct {

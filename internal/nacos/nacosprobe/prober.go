@@ -58,7 +58,7 @@ func (e *diagnosedError) Message() message.Message {
 
 // errNoResponse is for servers that accept connections, because their operating system does, but do not
 // respond to requests.
-var errNoResponse = message.DeclareError("nacos.no-response", "the server accepts connections but does not respond; it may be hung or still starting")
+var errNoResponse = message.DeclareError("nacos.no-response.v2", "the server accepts connections but does not respond; it may be hung or still starting")
 
 // isNotConnected reports whether err is nacos-sdk-go's error for a client without a connection. Its
 // text contains no information about the server.

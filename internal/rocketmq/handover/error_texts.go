@@ -6,8 +6,8 @@ import "github.com/bluegreen-go/bluegreen/internal/message"
 var (
 	textRulesUnread   = message.Declare("broker.rules", "failed to read the rules: %w")
 	textReportsUnread = message.Declare("broker.reports", "failed to read the reports of the processes: %w")
-	textInProcess     = message.Declare("subscription.in-process", "%v on %s [%s]")
-	textInGroup       = message.Declare("subscription.in-group", "%v, group %s")
+	textInProcess     = message.Declare("subscription.in-process.v2", "%v on %s [%s]")
+	textInGroup       = message.Declare("subscription.in-group.v2", "%v, group %s")
 	textNoSDK         = message.Declare("subscription.no-sdk", "member %s runs without the SDK and would handle every message")
 	textNoTopic       = message.Declare("subscription.no-topic", "no such topic: %s; create it, or check its name and its brokers")
 	textNoGroup       = message.Declare("subscription.no-group", "the group does not exist on broker %s")

@@ -34,7 +34,7 @@ const (
 )
 
 // ErrFrame is wrapped by errors about invalid frames.
-var ErrFrame = message.DeclareError("broker.frame", "malformed frame")
+var ErrFrame = message.DeclareError("broker.frame.v2", "malformed frame")
 
 // Command is a request or an answer.
 type Command struct {

@@ -15,7 +15,7 @@ import (
 )
 
 // errConnectionLost means that the connection was lost before the answer arrived.
-var errConnectionLost = message.DeclareError("broker.lost", "connection lost")
+var errConnectionLost = message.DeclareError("broker.lost.v2", "connection lost")
 
 // errNoAnswer is the cause with which the timeout of a request ends its context.
 var errNoAnswer = message.DeclareError("broker.silent", "the server has sent nothing within the timeout of a request")

@@ -33,8 +33,8 @@ const APIVersion = "bluegreen/v1"
 
 // Errors of lists.
 var (
-	ErrTooLarge = message.DeclareError("rules.list-too-large", "list is too large")
-	ErrList     = message.DeclareError("rules.list-invalid", "invalid list")
+	ErrTooLarge = message.DeclareError("rules.list-too-large.v2", "list is too large")
+	ErrList     = message.DeclareError("rules.list-invalid.v2", "invalid list")
 )
 
 // Header contains the metadata of a list.

@@ -8,8 +8,8 @@ import (
 
 // Errors of documents that must not replace the last good one. Package sdk exports them.
 var (
-	ErrOlderRevision = message.DeclareError("report.older-revision", "the document's revision is older than the revision in use")
-	ErrSameRevision  = message.DeclareError("report.same-revision", "the document has changed without a new revision")
+	ErrOlderRevision = message.DeclareError("report.older-revision.v2", "the document's revision is older than the revision in use")
+	ErrSameRevision  = message.DeclareError("report.same-revision.v2", "the document has changed without a new revision")
 	ErrGone          = message.DeclareError("report.missing", "the document is missing")
 )
 

@@ -10,5 +10,5 @@ var (
 	textScriptMissing       = message.Declare("obstacle.script-missing", "the script is missing: %w")
 	textOutputClosed        = message.Declare("obstacle.output-closed", "cannot keep the output of a background process open; redirect it to a file: %w")
 	textScriptCRLF          = message.Declare("obstacle.script-crlf", "%v has Windows line ends (CRLF); convert them to LF")
-	textScriptAsks          = message.Declare("obstacle.script-asks", "%w (the script may ask for input, but its input is empty and it has no terminal; make it run without questions)")
+	textScriptAsks          = message.Declare("obstacle.script-asks.v2", "%w (the script may ask for input, but its input is empty and it has no terminal; make it run without questions)")
 )

@@ -4,8 +4,10 @@ import (
 	"go/ast"
 	"go/token"
 	"go/types"
+	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -72,4 +74,25 @@ func splitCall(node ast.Node) (format string, args []ast.Expr) {
 		return types.ExprString(call.Args[2]), call.Args[3:]
 	}
 	return "", nil
+}
+
+// Stored documents contain codes with their arguments, and each version translates those of the others. A text that
+// gets other arguments therefore needs another code, such as CODE.v2.
+func TestReleasedCodesKeepTheirArguments(t *testing.T) {
+	text, err := os.ReadFile("testdata/codes-0.9.0.txt") // each line has a number of arguments, and codes
+	if err != nil {
+		t.Fatal(err)
+	}
+	released := map[string]string{}
+	for line := range strings.Lines(string(text)) {
+		words := strings.Fields(line)
+		for _, code := range words[1:] {
+			released[code] = words[0]
+		}
+	}
+	for _, f := range Declared(t) {
+		if want, isReleased := released[f.Code]; isReleased && strconv.Itoa(f.NumArgs()) != want {
+			t.Errorf("%s has %d arguments, but %s in 0.9.0", f.Code, f.NumArgs(), want)
+		}
+	}
 }

@@ -7,7 +7,7 @@ import (
 
 // The warning of [SnapshotRisk] and its remedy.
 var (
-	msgSnapshot = message.Declare("risk.nacos-snapshot",
+	msgSnapshot = message.Declare("risk.nacos-snapshot.v2",
 		"in a release, the reports of %d processes take about %.1f MiB of the snapshot that a starting Nacos server loads; its default limit is 10 MiB, including all other instances")
 	msgRaiseSnapshotLimit = message.Declare("remedy.nacos-snapshot",
 		"start each server of a Nacos cluster with -Dnacos.remote.client.grpc.maxinbound.message.size=67108864")

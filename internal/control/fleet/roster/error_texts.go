@@ -9,7 +9,7 @@ var (
 	textRosterChannel   = message.Declare("damage.roster-channel", "the channel name is required")
 	textRosterRevision  = message.Declare("damage.roster-revision", "the fields revision (%d) and began (%d) must be positive")
 	textRosterEntry     = message.Declare("damage.roster-entry", "%q: %v")
-	textRosterBoot      = message.Declare("damage.roster-boot", "%s: a process has no boot id")
+	textRosterBoot      = message.Declare("damage.roster-boot.v2", "%s: a process has no boot id")
 	textRosterDead      = message.Declare("damage.roster-dead", "the fields boot, by and reason are required")
 	textRosterKey       = message.Declare("damage.roster-key", "expected the form SERVICE/COLOUR")
 	textRosterUnread    = message.Declare("damage.roster-unread", "failed to read the roster of channel %s: %w")

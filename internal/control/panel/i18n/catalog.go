@@ -12,7 +12,6 @@ import (
 	"golang.org/x/text/language"
 
 	"github.com/bluegreen-go/bluegreen/internal/message"
-	"github.com/bluegreen-go/bluegreen/internal/message/phrase"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -102,7 +101,7 @@ func (c *Catalog) Line(m message.Message) template.HTML {
 }
 
 // ErrorLine returns an error as one line of plain text in the language of the catalog.
-func (c *Catalog) ErrorLine(err error) string { return joinLines(c.Translate(phrase.OfError(err))) }
+func (c *Catalog) ErrorLine(err error) string { return joinLines(c.Translate(message.OfError(err))) }
 
 func joinLines(text string) string { return strings.Join(strings.Fields(text), " ") }
 

@@ -53,7 +53,7 @@ type Config struct {
 }
 
 // ErrRefused is wrapped by the errors about sign-ins that the provider has not confirmed.
-var ErrRefused = message.DeclareError("sign-in.refused", "sign-in refused")
+var ErrRefused = message.DeclareError("sign-in.refused.v2", "sign-in refused")
 
 // Provider implements [login.Provider]. Create one with [New].
 type Provider struct {

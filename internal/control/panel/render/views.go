@@ -10,6 +10,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/internal/control/panel/i18n"
 	"github.com/bluegreen-go/bluegreen/internal/control/panel/live"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/message/phrase"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -35,7 +36,7 @@ func Load() (map[string]*Views, error) {
 		v.Templates, err = template.New(lang).Funcs(template.FuncMap{
 			"t": w.Text, "time": i18n.Time, "color": w.Color, "path": url.PathEscape,
 			"message": w.Message, "translate": w.Translate, "times": i18n.WithTimes, "duration": v.formatDuration,
-			"error": phrase.OfError, "inerror": phrase.InError, "problem": phrase.Problem, "line": w.Line,
+			"error": message.OfError, "inerror": phrase.InError, "line": w.Line,
 			"note": phrase.Note, "difference": phrase.Difference, "reason": describeReason,
 			"rowid": rowID, "tab": newSelectedTab, "move": v.MoveTitle, "moveeffect": v.moveEffect, "blocked": v.blockerTitle,
 			"both": func() []sdk.Color { return sdk.Colors[:] }, "add": func(a, b int) int { return a + b },

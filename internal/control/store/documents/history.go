@@ -56,7 +56,7 @@ func (c Client) History(ctx context.Context, channel string) ([]Entry, error) {
 }
 
 // ErrDamagedHistory means that the main document of a history cannot be parsed.
-var ErrDamagedHistory = message.DeclareError("damage.document", "the document is damaged")
+var ErrDamagedHistory = message.DeclareError("damage.document.v2", "the document is damaged")
 
 // LoadHistory is like [Client.History] with another function that reads documents. If only the archive is
 // unavailable or damaged, it returns the error and the entries of the main document.

@@ -43,7 +43,7 @@ func mergeEntries(main, archived []Entry) []Entry {
 }
 
 // ErrDamagedArchive means that the archive of a history cannot be parsed. It blocks no command.
-var ErrDamagedArchive = message.DeclareError("damage.archive", "the archive of older revisions is damaged")
+var ErrDamagedArchive = message.DeclareError("damage.archive.v2", "the archive of older revisions is damaged")
 
 // parseArchive returns the entries of a channel's archive. A missing archive has none.
 func parseArchive(channel, text string) (entries []Entry, err error) {
