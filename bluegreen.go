@@ -127,16 +127,6 @@ func (a *App) createClient(c config) (err error) {
 	return nil
 }
 
-// MustStart is like [Start], but panics on an error, such as an invalid colour in the environment.
-// A service calls Start and handles the error. MustStart is for tests and short programs.
-func MustStart(service string, opts ...Option) *App {
-	a, err := Start(service, opts...)
-	if err != nil {
-		panic(err) //nolint:forbidigo // as its name says
-	}
-	return a
-}
-
 // Client returns the client that follows the rules, for code that reads the rules itself.
 func (a *App) Client() *sdk.Client { return a.client }
 

@@ -77,6 +77,6 @@ func TestConnectionUsesTheLoggerOfTheClient(t *testing.T) {
 
 func TestConnectionHasAllMethodsForServices(t *testing.T) {
 	wrappertest.CheckMethods(t, &nacosConnection{}, &nacos.Nacos{},
-		"Agents", "AgentsIn", "WatchAgents", "ConfigGroup", "List", "Remove", "SelfTest", "CheckWritable", "CheckAbilities", "CheckAdminAPI", // for operators
+		"Agents", "AgentsIn", "ConfigGroup", "List", "Remove", "SelfTest", "CheckWritable", "CheckAbilities", "CheckAdminAPI", // for operators
 		"Reporter", "String", "GoString")
 }

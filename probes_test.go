@@ -27,7 +27,10 @@ func TestStartServesProbesUntilTheStop(t *testing.T) {
 		return response.StatusCode
 	}
 	withoutFile := bluegreen.WithClient(sdk.WithLastGoodFile(""))
-	app := bluegreen.MustStart("seat", withoutFile)
+	app, err := bluegreen.Start("seat", withoutFile)
+	if err != nil {
+		t.Fatal(err)
+	}
 	eventually.True(t, "the process is ready", func() bool { return statusOf("/readyz") == http.StatusOK })
 	if alive, state := statusOf("/healthz"), statusOf("/state"); alive != http.StatusOK || state != http.StatusNotFound {
 		t.Errorf("got %d for /healthz and %d for /state, want 200 and 404", alive, state)

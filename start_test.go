@@ -46,7 +46,7 @@ func TestProcessWithoutARegistryBecomesReadyAndKeepsItsJobsClosed(t *testing.T) 
 	}
 }
 
-func TestBothWaysToStartReportTheSharedGroups(t *testing.T) {
+func TestStartReportsTheSharedGroups(t *testing.T) {
 	t.Setenv(environments.Env, "east, west")
 	t.Setenv(nacos.EnvAddress, "")
 	opts := []sdk.Option{sdk.WithLastGoodFile(""), sdk.WithLogger(slog.New(slog.DiscardHandler))}
@@ -55,18 +55,12 @@ func TestBothWaysToStartReportTheSharedGroups(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	client, err := nacos.Start("order", cfg, opts...)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for name, c := range map[string]*sdk.Client{"bluegreen.Start": app.Client(), "nacos.Start": client} {
-		eventually.True(t, name+" reports the groups", func() bool {
-			report := c.State()
-			groups, _ := sdk.ReadSections[[]string](&report, environments.Section)
-			return len(groups) == 1 && strings.Join(groups[0], "+") == "east+west"
-		})
-		if err := c.Shutdown(context.Background()); err != nil {
-			t.Error(err)
-		}
+	eventually.True(t, "the report has the groups", func() bool {
+		report := app.Client().State()
+		groups, _ := sdk.ReadSections[[]string](&report, environments.Section)
+		return len(groups) == 1 && strings.Join(groups[0], "+") == "east+west"
+	})
+	if err := app.Client().Shutdown(context.Background()); err != nil {
+		t.Error(err)
 	}
 }

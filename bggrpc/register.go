@@ -26,11 +26,6 @@ func As(record registry.Record) Option {
 	return optionFunc(func(r *registry.Record) { *r = record })
 }
 
-// WithRecord sets only the group and the name of the [registry.Record].
-func WithRecord(group, name string) Option {
-	return optionFunc(func(r *registry.Record) { r.Group, r.Name = group, name })
-}
-
 // Serve registers a server like [Register] and serves on the listener. It returns when the process
 // has stopped, like App.Serve.
 func Serve(app App, server *grpc.Server, l net.Listener, opts ...Option) error {

@@ -16,6 +16,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/internal/rules/condition"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/registry"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
@@ -95,7 +96,7 @@ func TestStopDeregistersAndThenFinishesCalls(t *testing.T) {
 	c := newCluster(t)
 	s, l := c.newServer(sdk.Identity{Color: sdk.Green}), listen(t)
 	served := make(chan error, 1)
-	go func() { served <- Serve(s, s.grpc, l, WithRecord("shop", "stock")) }()
+	go func() { served <- Serve(s, s.grpc, l, As(registry.Record{Group: "shop", Name: "stock"})) }()
 	gateway := c.dial("nacos:///stock?group=shop")
 	gateway.awaitReady(1)
 	began, finish, replied := make(chan bool), make(chan bool), make(chan error, 1)

@@ -26,8 +26,11 @@ func TestMain(m *testing.M) { leakcheck.Main(m) }
 
 // startApp starts the SDK of a process that uses the Nacos at the address.
 func startApp(t *testing.T, address, service string) *bluegreen.App {
-	app := bluegreen.MustStart(service, bluegreen.WithNacos(nacos.Config{Address: address, CacheDir: t.TempDir()}), bluegreen.WithStopLimit(eventually.Limit),
+	app, err := bluegreen.Start(service, bluegreen.WithNacos(nacos.Config{Address: address, CacheDir: t.TempDir()}), bluegreen.WithStopLimit(eventually.Limit),
 		bluegreen.WithClient(sdk.WithLastGoodFile(""), sdk.WithLogger(slog.New(slog.DiscardHandler))))
+	if err != nil {
+		t.Fatal(err)
+	}
 	t.Cleanup(func() { _ = app.Stop() })
 	return app
 }

@@ -30,7 +30,10 @@ func TestHostsOutsideNacos(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	app := bluegreen.MustStart("gateway", bluegreen.WithSource(rules))
+	app, err := bluegreen.Start("gateway", bluegreen.WithSource(rules))
+	if err != nil {
+		t.Fatal(err)
+	}
 	t.Cleanup(func() { _ = app.Stop() })
 	if err := app.Client().WaitLoaded(t.Context()); err != nil {
 		t.Fatal(err)

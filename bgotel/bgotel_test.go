@@ -24,7 +24,10 @@ func startApp(t *testing.T, id sdk.Identity) *bluegreen.App {
 	if err != nil {
 		t.Fatal(err)
 	}
-	app := bluegreen.MustStart(id.Service, bluegreen.WithIdentity(id), bluegreen.WithSource(source))
+	app, err := bluegreen.Start(id.Service, bluegreen.WithIdentity(id), bluegreen.WithSource(source))
+	if err != nil {
+		t.Fatal(err)
+	}
 	t.Cleanup(func() { _ = app.Stop() })
 	app.Tracer().Wait(t.Context())
 	return app

@@ -10,9 +10,6 @@ import (
 	"github.com/bluegreen-go/bluegreen/devstack/internal/nacoswire"
 )
 
-// ErrClosed is returned by operations on a closed server.
-var ErrClosed = nacoswire.ErrClosed
-
 // Server is a running devstack server. The embedded [Space] is the public namespace. All methods
 // may be called concurrently.
 type Server struct {

@@ -43,21 +43,8 @@ func Serving(rules *sdk.Rules, self sdk.Caller, carried, into []sdk.Decision) []
 	return into
 }
 
-// Decisions appends to into all decisions that apply in the handler of a message, and returns the
-// result. These are the decisions of [Serving], self's own colour in its channel, and a decision by
-// the seed of the message for each active channel that the message does not name ([sdk.Late]). Each
-// channel occurs once.
-func Decisions(rules *sdk.Rules, self sdk.Caller, req sdk.Request, into []sdk.Decision) []sdk.Decision {
-	var buf [decisionBufferSize]sdk.Decision
-	serving := Serving(rules, self, req.Carried, buf[:0])
-	start := len(into)
-	into = rules.Arrive(self, sdk.Request{Carried: serving, Seed: req.Seed, Attributes: req.Attributes}, into)
-	copy(into[start:], serving) // Arrive keeps the order, but marks all of them as carried
-	return into
-}
-
 // ServingText applies [Serving] to the encoded decisions of a message, for
-// [tracing.Tracer.Receive], which does the rest of [Decisions]. It returns the text unchanged if no
+// [tracing.Tracer.Receive], which adds the decisions of the other channels. It returns the text unchanged if no
 // decision needs a correction or if the text cannot be parsed.
 func ServingText(rules *sdk.Rules, self sdk.Caller, text string) string {
 	if text == "" {

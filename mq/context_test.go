@@ -148,8 +148,8 @@ func TestDecisionsProperties(t *testing.T) {
 		rules, self := genRules(t), genCaller(t)
 		req := sdk.Request{Carried: genCarriedDecisions(t), Seed: sdk.Seed(rapid.Uint32().Draw(t, "seed"))}
 		before := slices.Clone(req.Carried)
-		got := Decisions(rules, self, req, nil)
-		if !slices.Equal(req.Carried, before) || !slices.Equal(Decisions(rules, self, req, nil), got) {
+		got := handlerDecisions(rules, self, req, nil)
+		if !slices.Equal(req.Carried, before) || !slices.Equal(handlerDecisions(rules, self, req, nil), got) {
 			t.Fatalf("not pure: %+v became %+v", before, req.Carried)
 		}
 		seen := map[string]bool{}
@@ -205,7 +205,7 @@ func checkDecision(t *rapid.T, rules *sdk.Rules, self sdk.Caller, d, was sdk.Dec
 	}
 }
 
-// A tracer that receives the corrected text has the same decisions as Decisions returns.
+// A tracer that receives the corrected text has the same decisions as handlerDecisions returns.
 func TestTracerAgreesWithDecisions(t *testing.T) {
 	for _, self := range []sdk.Identity{{Service: "stock", Color: sdk.Green}, {Service: "mail"}} {
 		channels := []*sdk.Channel{activeChannel("a", sdk.Registered, sdk.Full, "stock"), activeChannel("c", sdk.Out, sdk.Full, "pay"), idleChannel("e", "web")}
@@ -223,7 +223,7 @@ func TestTracerAgreesWithDecisions(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			want := encodeDecisions("", seed, true, Decisions(client.Rules(), caller, sdk.Request{Carried: carried, Seed: seed}, nil))
+			want := encodeDecisions("", seed, true, handlerDecisions(client.Rules(), caller, sdk.Request{Carried: carried, Seed: seed}, nil))
 			_, trail := tracing.New(client).Receive(t.Context(), ServingText(client.Rules(), caller, text), true)
 			if got := trail.Text(); got != want {
 				t.Errorf("%s of %q: %q, want %q", self.Service, text, got, want)
@@ -246,4 +246,17 @@ func TestServingAllocatesNothing(t *testing.T) {
 	if n := testing.AllocsPerRun(1000, func() { ServingText(rules, self, "#7~c:b:16") }); n != 0 {
 		t.Errorf("ServingText with nothing to correct: %g allocations, want 0", n)
 	}
+}
+
+// handlerDecisions appends to into all decisions that apply in the handler of a message, and returns the
+// result. These are the decisions of [Serving], self's own colour in its channel, and a decision by
+// the seed of the message for each active channel that the message does not name ([sdk.Late]). Each
+// channel occurs once.
+func handlerDecisions(rules *sdk.Rules, self sdk.Caller, req sdk.Request, into []sdk.Decision) []sdk.Decision {
+	var buf [decisionBufferSize]sdk.Decision
+	serving := Serving(rules, self, req.Carried, buf[:0])
+	start := len(into)
+	into = rules.Arrive(self, sdk.Request{Carried: serving, Seed: req.Seed, Attributes: req.Attributes}, into)
+	copy(into[start:], serving) // Arrive keeps the order, but marks all of them as carried
+	return into
 }

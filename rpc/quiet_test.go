@@ -106,7 +106,10 @@ func runWithDefaults(settings string) error {
 	if _, err := fmt.Sscan(settings, &service, &metadata, &nacos, &port); err != nil {
 		return err
 	}
-	app := bluegreen.MustStart(service)
+	app, err := bluegreen.Start(service)
+	if err != nil {
+		return err
+	}
 	where := []registry.Option{registry.WithNacos(), registry.WithAddress(nacos), registry.WithTimeout(eventually.Limit)}
 	if service == "greeter" {
 		where = append(where, registry.WithRegisterServiceAndInterface())

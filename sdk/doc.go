@@ -9,8 +9,7 @@
 //
 // A [Client] loads the rules from a [Source], keeps the last good rules in a file, notifies
 // subscribers of changes in order, and reports the state of this process ([Report]). Package
-// sdk/nacos reads the rules from Nacos; [NewMemorySource] and [NewFileSource] are for tests and
-// local development.
+// sdk/nacos reads the rules from Nacos; [NewMemorySource] is for tests.
 //
 // Most programs never decide anything themselves: bluegreen.Start creates the Client, and adapters
 // such as package rpc use it. Programs that split traffic themselves use [Client.Rules] and

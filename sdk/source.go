@@ -2,11 +2,7 @@ package sdk
 
 import (
 	"context"
-	"fmt"
-	"os"
-	"path/filepath"
 	"sync"
-	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 )
@@ -94,53 +90,4 @@ func (s *MemorySource) Watch(dataID string, changed func(string)) (func(), error
 		defer s.mu.Unlock()
 		delete(s.watchers[dataID], id)
 	}, nil
-}
-
-// FileSource is a [Source] for local development: each document is the file <dir>/<dataID>.yaml.
-// Watched files are polled once a second.
-type FileSource struct{ dir string }
-
-// NewFileSource returns a source for an existing directory.
-func NewFileSource(dir string) (*FileSource, error) {
-	info, err := os.Stat(dir)
-	if err != nil {
-		return nil, err
-	}
-	if !info.IsDir() {
-		return nil, fmt.Errorf("%s is not a directory", dir)
-	}
-	return &FileSource{dir: dir}, nil
-}
-
-// Load implements [Source].
-func (s *FileSource) Load(_ context.Context, dataID string) (string, error) {
-	b, err := os.ReadFile(filepath.Join(s.dir, filepath.Base(dataID)+".yaml"))
-	if os.IsNotExist(err) {
-		return "", nil
-	}
-	return string(b), err
-}
-
-// Watch implements [Source] by polling.
-func (s *FileSource) Watch(dataID string, changed func(string)) (func(), error) {
-	ctx, cancel := context.WithCancel(context.Background())
-	done := make(chan struct{})
-	last, _ := s.Load(ctx, dataID) // before Watch returns, so that no change is missed
-	go func() {
-		defer close(done)
-		tick := time.NewTicker(time.Second)
-		defer tick.Stop()
-		for {
-			select {
-			case <-ctx.Done():
-				return
-			case <-tick.C:
-			}
-			if now, err := s.Load(ctx, dataID); err == nil && now != last {
-				last = now
-				changed(now)
-			}
-		}
-	}()
-	return func() { cancel(); <-done }, nil
 }

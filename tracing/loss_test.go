@@ -50,7 +50,6 @@ func inProcessTransport(h http.Handler) http.RoundTripper {
 var (
 	noPropagator                  = propagation.NewCompositeTextMapPropagator()
 	otelOnlyPropagator            = propagation.NewCompositeTextMapPropagator(propagation.TraceContext{}, propagation.Baggage{})
-	otelAndSDKPropagator          = propagation.NewCompositeTextMapPropagator(propagation.TraceContext{}, propagation.Baggage{}, tracing.Propagator{})
 	replaceBaggageWithOneMember   = func(ctx context.Context) context.Context { return withBaggageMembers(ctx, 1) }
 	replaceBaggageWithManyMembers = func(ctx context.Context) context.Context { return withBaggageMembers(ctx, 80) }
 	keepBaggage                   = func(ctx context.Context) context.Context { return ctx }
@@ -83,7 +82,6 @@ func TestDecisionsSurviveBaggageChanges(t *testing.T) {
 	hops := []hop{
 		{"no propagator", noPropagator, false}, {"no propagator below", noPropagator, true},
 		{"propagator", otelOnlyPropagator, false}, {"propagator below", otelOnlyPropagator, true},
-		{"with ours", otelAndSDKPropagator, false}, {"with ours below", otelAndSDKPropagator, true},
 	}
 	apps := []struct {
 		name    string

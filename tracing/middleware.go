@@ -342,7 +342,7 @@ func (h *handler) singleHeaderValue(ctx context.Context, carrier string, values 
 var (
 	headerKey        = http.CanonicalHeaderKey(Key)
 	targetHeaderKey  = http.CanonicalHeaderKey(TargetKey)
-	baggageHeaderKey = http.CanonicalHeaderKey(baggageHeader)
+	baggageHeaderKey = http.CanonicalHeaderKey("baggage")
 )
 
 // withoutDecisions returns a copy of the request without the carried decisions. If the request carries none,

@@ -6,9 +6,6 @@ import (
 	"net/http"
 )
 
-// thirdPartyKey marks the context of a call for which [Propagator] writes nothing.
-type thirdPartyKey struct{}
-
 // SendToThirdParty is for package bghttp. It sends a request through base without the decisions that a propagator
 // or a proxy would pass on. A [Tracer.Transport] before or inside base still sends them, because the program has
 // asked for that. Programs use [WithMesh].
@@ -18,9 +15,7 @@ func SendToThirdParty(base http.RoundTripper, r *http.Request) (*http.Response, 
 	}
 	ctx := r.Context()
 	if _, isNetwork := base.(*http.Transport); !isNetwork { // base may have a propagator
-		if ctx = withoutBaggage(ctx); FromContext(ctx) != nil {
-			ctx = context.WithValue(ctx, thirdPartyKey{}, true)
-		}
+		ctx = withoutBaggage(ctx)
 	}
 	res, err := base.RoundTrip(stripHeaders(ctx, r, ""))
 	if res != nil {

@@ -21,7 +21,7 @@ func TestThirdPartyGetsDecisionsOnlyOnPurpose(t *testing.T) {
 	traced := func(base http.RoundTripper) roundTripper {
 		return func(r *http.Request) (*http.Response, error) {
 			r = r.Clone(r.Context())
-			propagation.NewCompositeTextMapPropagator(tracedteam.Propagator, tracing.Propagator{}).Inject(r.Context(), propagation.HeaderCarrier(r.Header))
+			tracedteam.Propagator.Inject(r.Context(), propagation.HeaderCarrier(r.Header))
 			return base.RoundTrip(r)
 		}
 	}

@@ -19,7 +19,7 @@ type fakeSubscriber struct {
 
 func (fakeSubscriber) Behind(*sdk.Channel) []string { return nil }
 
-func (s fakeSubscriber) Messages() sdk.Messages {
+func (s fakeSubscriber) Section() any {
 	return sdk.Messages{Consumers: []sdk.Consumer{{Group: s.group, Topics: s.topics}}}
 }
 

@@ -39,11 +39,6 @@ func (s *Server) CutOnAnswer(code Code, n int) { s.impl.CutOnAnswer(int(code), n
 // ends the delay, also for answers that are already waiting.
 func (s *Server) Stall(code Code, d time.Duration) { s.impl.Stall(int(code), d) }
 
-// LoseNotices drops the next n notifications about changed members of a group. Clients then notice
-// the change at their next rebalance, after at most 20 s. A negative n drops all notifications
-// until the next call with zero.
-func (s *Server) LoseNotices(n int) { s.impl.LoseNotices(n) }
-
 // HideGroup makes the brokers behave as if the group had never been created, while on is true: its
 // members are removed, heartbeats for it are ignored and pulls are refused. If on is false, the
 // group is available again, with its offsets.

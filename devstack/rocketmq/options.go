@@ -52,7 +52,6 @@ type config struct {
 	transactionChecks                        rmqwire.TransactionChecks
 	noAutoCreateTopics, noAutoCreateGroups   bool
 	enablesPropertyFilter, usesBinaryHeaders bool
-	memberExpiry                             time.Duration
 	stateFile                                string
 	tls                                      *tls.Config
 	logger                                   *slog.Logger
@@ -63,7 +62,7 @@ type config struct {
 
 func newConfig(opts []Option) config {
 	c := config{
-		brokerCount: 1, delayLevels: DefaultDelayLevels(), memberExpiry: DefaultMemberExpiry, logger: slog.Default(),
+		brokerCount: 1, delayLevels: DefaultDelayLevels(), logger: slog.Default(),
 		transactionChecks: rmqwire.TransactionChecks{FirstDelay: 6 * time.Second, Interval: 30 * time.Second, MaxChecks: 15},
 	}
 	for _, o := range opts {
@@ -156,17 +155,6 @@ func WithTLS(server *tls.Config) Option {
 // unchanged.
 func WithStateFile(path string) Option {
 	return optionFunc(func(c config) config { c.stateFile = path; return c })
-}
-
-// WithMemberExpiry sets the time after which a member without heartbeats is removed and its
-// connection is closed. Zero or a negative value keeps [DefaultMemberExpiry].
-func WithMemberExpiry(d time.Duration) Option {
-	return optionFunc(func(c config) config {
-		if d > 0 {
-			c.memberExpiry = d
-		}
-		return c
-	})
 }
 
 // WithLogger sets the logger for errors of the server. The default is [slog.Default], which also

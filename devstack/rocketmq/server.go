@@ -28,7 +28,7 @@ func Start(opts ...Option) (*Server, error) {
 	wire, err := rmqwire.Start(rmqwire.Options{
 		NameAddr: c.nameServerAddr, BrokerAddr: c.brokerAddr, BrokerNames: names, Cluster: ClusterName,
 		Queues: DefaultQueues, Delays: c.delayLevels, Checks: c.transactionChecks, NoAutoTopics: c.noAutoCreateTopics, NoAutoGroups: c.noAutoCreateGroups,
-		PropertyFilter: c.enablesPropertyFilter, BinaryHeaders: c.usesBinaryHeaders, MemberExpiry: c.memberExpiry, StateFile: c.stateFile, Logger: c.logger, Unknown: c.onUnknownRequest,
+		PropertyFilter: c.enablesPropertyFilter, BinaryHeaders: c.usesBinaryHeaders, MemberExpiry: DefaultMemberExpiry, StateFile: c.stateFile, Logger: c.logger, Unknown: c.onUnknownRequest,
 		TLS: c.tls,
 	})
 	if err != nil {

@@ -10,23 +10,20 @@ type Code int
 
 // The codes of common requests.
 const (
-	AnyRequest     Code = 0
-	Send           Code = 10  // one message
-	SendBatch      Code = 320 // several messages
-	Pull           Code = 11
-	QueryOffset    Code = 14
-	CommitOffset   Code = 15 // clients send it without waiting for an answer when they close
-	Route          Code = 105
-	Heartbeat      Code = 34
-	Unregister     Code = 35
-	SendBack       Code = 36 // a message that could not be handled
-	MemberList     Code = 38
-	LockQueues     Code = 41
-	UnlockQueues   Code = 42
-	MaxOffset      Code = 30
-	CreateTopic    Code = 17
-	CreateGroup    Code = 200
-	EndTransaction Code = 37
+	AnyRequest   Code = 0
+	Send         Code = 10 // one message
+	Pull         Code = 11
+	CommitOffset Code = 15 // clients send it without waiting for an answer when they close
+	Route        Code = 105
+	Heartbeat    Code = 34
+	Unregister   Code = 35
+	SendBack     Code = 36 // a message that could not be handled
+	MemberList   Code = 38
+	LockQueues   Code = 41
+	UnlockQueues Code = 42
+	MaxOffset    Code = 30
+	CreateTopic  Code = 17
+	CreateGroup  Code = 200
 )
 
 // String returns the protocol's name of the request.

@@ -13,6 +13,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/internal/test/joblog"
 	"github.com/bluegreen-go/bluegreen/internal/test/login"
+	"github.com/bluegreen-go/bluegreen/internal/test/nacosclient"
 	"github.com/bluegreen-go/bluegreen/job"
 	jobnacos "github.com/bluegreen-go/bluegreen/job/nacos"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -95,7 +96,7 @@ func (p *workerConfig) runWorker() error {
 		return err
 	}
 	lastGood := sdk.WithLastGoodFile(filepath.Join(p.Dir, os.Getenv(sdk.EnvColor)+".yaml"))
-	client, err := sdknacos.Start(p.Service, p.nacosConfig(), lastGood)
+	client, err := nacosclient.Start(p.Service, p.nacosConfig(), lastGood)
 	if err != nil {
 		return err
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/nacosclient"
 	"github.com/bluegreen-go/bluegreen/internal/test/tempdir"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	sdknacos "github.com/bluegreen-go/bluegreen/sdk/nacos"
@@ -97,7 +98,7 @@ func startSDKClient(t *testing.T, cfg sdknacos.Config, opts ...sdk.Option) *sdk.
 	t.Helper()
 	cfg.CacheDir = tempdir.New(t)
 	all := append([]sdk.Option{sdk.WithLastGoodFile(""), sdk.WithLogger(cfg.Logger), sdk.WithPollInterval(time.Second)}, opts...)
-	client, err := sdknacos.Start("gateway", cfg, all...)
+	client, err := nacosclient.Start("gateway", cfg, all...)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -114,8 +114,11 @@ func startDubboProcess(t *testing.T, login sdknacos.Config, app, color, version 
 func startJob(t *testing.T, login sdknacos.Config, color sdk.Color) *atomic.Int64 {
 	t.Helper()
 	id := sdk.Identity{Service: "fare", Color: color, Host: color.String(), PID: 1}
-	app := bluegreen.MustStart(id.Service, bluegreen.WithIdentity(id), bluegreen.WithNacos(login), bluegreen.WithoutAdapters(),
+	app, err := bluegreen.Start(id.Service, bluegreen.WithIdentity(id), bluegreen.WithNacos(login), bluegreen.WithoutAdapters(),
 		bluegreen.WithStopLimit(eventually.Limit), bluegreen.WithClient(sdk.WithLastGoodFile(""), sdk.WithLogger(login.Logger)))
+	if err != nil {
+		t.Fatal(err)
+	}
 	t.Cleanup(func() {
 		if err := app.Stop(); err != nil {
 			t.Error(err)

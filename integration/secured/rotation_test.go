@@ -87,8 +87,11 @@ func (w *securedServer) configure(t *testing.T, name, value string) {
 
 func startJobProcess(t *testing.T, login sdknacos.Config, service string, run func(context.Context, time.Time) error) *bluegreen.App {
 	t.Helper()
-	app := bluegreen.MustStart(service, bluegreen.WithIdentity(sdk.Identity{Service: service, Host: login.Username, PID: 1}),
+	app, err := bluegreen.Start(service, bluegreen.WithIdentity(sdk.Identity{Service: service, Host: login.Username, PID: 1}),
 		bluegreen.WithNacos(login), bluegreen.WithoutAdapters(), bluegreen.WithClient(sdk.WithLastGoodFile(""), sdk.WithLogger(login.Logger)))
+	if err != nil {
+		t.Fatal(err)
+	}
 	t.Cleanup(func() { _ = app.Stop() }) // a process that is locked out cannot deregister
 	if err := cron.Add(app, "reprice", "* * * * * *", run, job.WithMisfirePolicy(job.RunAll)); err != nil {
 		t.Fatal(err)

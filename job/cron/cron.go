@@ -62,14 +62,6 @@ func AddShards(app App, name, schedule string, shards int, run job.Func, opts ..
 	return add(app, definition{name: name, schedule: job.Cron(schedule), shards: shards, run: run, opts: opts})
 }
 
-// MustAdd is like [Add], but panics on an error. Prefer Add; MustAdd is for constant arguments in a
-// function that cannot return an error.
-func MustAdd(app App, name, schedule string, run func(ctx context.Context, fire time.Time) error, opts ...job.Option) {
-	if err := Add(app, name, schedule, run, opts...); err != nil {
-		panic(err) //nolint:forbidigo // as its name says
-	}
-}
-
 // definition contains the arguments of a job.
 type definition struct {
 	name     string

@@ -85,10 +85,4 @@ func TestAddErrors(t *testing.T) {
 			t.Errorf("Add(%q, %q) = %v, want an error with %q", c.name, c.schedule, err, c.want)
 		}
 	}
-	defer func() {
-		if err, _ := recover().(error); err == nil || !strings.Contains(err.Error(), "every day") {
-			t.Errorf("MustAdd panics with %v, want the error of Add", err)
-		}
-	}()
-	cron.MustAdd(app, "reprice", "every day", run)
 }

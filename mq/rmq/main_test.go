@@ -96,7 +96,7 @@ const (
 
 func withHistory(h *mq.History) rmq.Option { return rmq.WithHistory(func() *mq.History { return h }) }
 
-var standardPropagator = propagation.NewCompositeTextMapPropagator(propagation.TraceContext{}, propagation.Baggage{}, tracing.Propagator{})
+var standardPropagator = propagation.NewCompositeTextMapPropagator(propagation.TraceContext{}, propagation.Baggage{})
 
 // tracedContext returns a context in a trace, with the given number as span ID.
 func tracedContext(ctx context.Context, span byte) context.Context {

@@ -106,7 +106,7 @@ func (m *Messages) Stamp(ctx context.Context, msg *primitive.Message) context.Co
 
 // Receive continues the request of a received message, or begins one. Call it before you handle the
 // message. The returned context contains the trace and the trail. The decisions are those of
-// [mq.Decisions], so they are corrected by the current rules. The caller opens the trail, and
+// [mq.Serving], so they are corrected by the current rules. The caller opens the trail, and
 // closes it if its call was the one that opened it, as for [tracing.Tracer.Receive].
 //
 // A transaction listener receives no context. It can get one from the message in the same way.

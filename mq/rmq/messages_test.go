@@ -114,9 +114,7 @@ func TestInvalidOrOversizedPropertiesAreOmitted(t *testing.T) {
 		{"none before", fixedPropagator{"x": "1"}, limit + 1000, false, false},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			// The second propagator also sets the decisions, in addition to the baggage.
-			both := propagation.NewCompositeTextMapPropagator(c.set, tracing.Propagator{})
-			m, msg := messages(both), primitive.NewMessage("orders", nil)
+			m, msg := messages(c.set), primitive.NewMessage("orders", nil)
 			msg.WithProperty("own", strings.Repeat("o", c.own))
 			m.Stamp(t.Context(), msg)
 			got := receivedProperties(msg)

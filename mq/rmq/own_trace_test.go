@@ -17,7 +17,7 @@ func TestMessageKeepsItsOwnTraceAndBaggage(t *testing.T) {
 	busy, quiet := newTracer(t, "web", channel("a", 50, "stock")), newTracer(t, "web")
 	other, _ := baggage.Parse("tenant=other")
 	request, _ := busy.Receive(baggage.ContextWithBaggage(tracedContext(t.Context(), 7), other), "#7~a:b:16", true)
-	all := rmq.WithPropagator(propagation.NewCompositeTextMapPropagator(standardPropagator, fixedPropagator{"b3": "other"}, tracing.Propagator{}))
+	all := rmq.WithPropagator(propagation.NewCompositeTextMapPropagator(standardPropagator, fixedPropagator{"b3": "other"}))
 	for name, c := range map[string]struct {
 		tracer   *tracing.Tracer
 		ctx      context.Context

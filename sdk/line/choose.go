@@ -19,9 +19,6 @@ func NewChooser(l *Line, lists ...*condition.List) *Chooser {
 	return &Chooser{l, sdk.NewRules(sdk.FromSource, sdk.Index{}, []*sdk.Channel{ch}).WithLists(lists...)}
 }
 
-// Line returns the line that the Chooser was created with.
-func (c *Chooser) Line() *Line { return c.document }
-
 // Choice is the selected set of one unit.
 type Choice struct {
 	Set      string     `json:"set"`

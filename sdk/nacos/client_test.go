@@ -2,9 +2,6 @@ package nacos
 
 import (
 	"context"
-	"errors"
-	"fmt"
-	"os"
 	"os/exec"
 	"strings"
 	"sync"
@@ -14,8 +11,6 @@ import (
 	"github.com/bluegreen-go/bluegreen/devstack"
 	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
-	"github.com/bluegreen-go/bluegreen/internal/test/tempdir"
-	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -42,15 +37,30 @@ func publishRules(t testing.TB, srv *devstack.Server, revision int64) {
 	}
 }
 
+// newClient returns a client for service order. Its shutdown closes the connection.
+func newClient(t testing.TB, cfg Config, opts ...sdk.Option) *sdk.Client {
+	t.Helper()
+	id, err := sdk.IdentityFromEnv("order")
+	if err != nil {
+		t.Fatal(err)
+	}
+	n, err := Open(cfg)
+	if err != nil {
+		t.Fatal(err)
+	}
+	c, err := sdk.NewClient(id, n, append([]sdk.Option{sdk.WithReporter(n.Reporter()), sdk.WithLastGoodFile(""), sdk.WithLogger(cfg.Logger)}, opts...)...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	c.OnShutdown(sdk.StopClients, "nacos", n.Close)
+	return c
+}
+
 // startClient starts a client for service order, colour green.
 func startClient(t testing.TB, cfg Config, opts ...sdk.Option) *sdk.Client {
 	t.Helper()
 	t.Setenv(sdk.EnvColor, "green")
-	opts = append([]sdk.Option{sdk.WithLastGoodFile(""), sdk.WithLogger(cfg.Logger)}, opts...)
-	c, err := Start("order", cfg, opts...)
-	if err != nil {
-		t.Fatal(err)
-	}
+	c := newClient(t, cfg, opts...)
 	t.Cleanup(func() {
 		ctx, cancel := context.WithTimeout(context.Background(), eventually.Limit)
 		defer cancel()
@@ -68,7 +78,7 @@ func revision(c *sdk.Client) int64 {
 	return 0
 }
 
-func TestStart(t *testing.T) {
+func TestClientFollowsTheRulesAndReports(t *testing.T) {
 	srv := devstack.RunT(t)
 	publishRules(t, srv, 1)
 	control := open(t, testConfig(t, srv))
@@ -103,25 +113,6 @@ func TestInitialRulesAreReadWithoutWaitingForPush(t *testing.T) {
 	defer srv.Stall("ConfigBatchListenRequest", 0)
 	c := startClient(t, testConfig(t, srv), sdk.WithPollInterval(time.Hour))
 	eventually.True(t, "revision 1", func() bool { return revision(c) == 1 })
-}
-
-func TestStartRejectsInvalidSettings(t *testing.T) {
-	cfg := Config{Address: "127.0.0.1:1", CacheDir: tempdir.New(t)}
-	t.Setenv(sdk.EnvColor, "red")
-	if _, err := Start("order", cfg); err == nil {
-		t.Error("an unknown colour is accepted")
-	}
-	t.Setenv(sdk.EnvColor, "")
-	if _, err := Start("", cfg); err == nil {
-		t.Error("a process without a name is accepted")
-	}
-	if _, err := Start("order", Config{}); err == nil {
-		t.Error("no address is accepted")
-	}
-	left, err := os.ReadDir(cfg.CacheDir)
-	if err != nil || len(left) != 0 {
-		t.Errorf("left over in the cache directory: %v, %v", left, err)
-	}
 }
 
 func TestServerUnreachableAtStart(t *testing.T) {
@@ -189,70 +180,6 @@ func TestManyPublishes(t *testing.T) {
 		if got[i] < got[i-1] {
 			t.Fatalf("revisions %v go back", got)
 		}
-	}
-}
-
-func TestWatchAgents(t *testing.T) {
-	tier.Processes(t)
-	srv := devstack.RunT(t)
-	control, n := open(t, testConfig(t, srv)), open(t, testConfig(t, srv))
-	ctx, cancel := context.WithCancel(testContext(t))
-	defer cancel()
-	views := make(chan []sdk.Report, 100)
-	done := make(chan error, 1)
-	go func() { done <- control.WatchAgents(ctx, func(r []sdk.Report) { views <- r }) }()
-	expect := func(what string, ok func([]sdk.Report) bool) {
-		t.Helper()
-		for !ok(eventually.Received(t, what, views)) {
-			continue
-		}
-	}
-	expect("nobody", func(v []sdk.Report) bool { return len(v) == 0 })
-	for seq := range int64(3) {
-		if err := n.Report(ctx, bigReport(seq)); err != nil {
-			t.Fatal(err)
-		}
-		expect(fmt.Sprint("report ", seq), func(v []sdk.Report) bool { return len(v) == 1 && v[0].Seq == seq })
-	}
-	if got := srv.Subscribers(sdk.Group, "agent.order"); got != 1 {
-		t.Errorf("%d subscribers, want 1", got)
-	}
-	if err := n.Close(ctx); err != nil {
-		t.Fatal(err)
-	}
-	expect("nobody again", func(v []sdk.Report) bool { return len(v) == 0 })
-	cancel()
-	if err := <-done; !errors.Is(err, context.Canceled) {
-		t.Errorf("WatchAgents = %v, want %v", err, context.Canceled)
-	}
-	eventually.True(t, "no subscribers", func() bool { return srv.Subscribers(sdk.Group, "agent.order") == 0 })
-}
-
-// TestWatchAgentsIsPushed allows at most one query by polling: pushes trigger all others.
-func TestWatchAgentsIsPushed(t *testing.T) {
-	srv := devstack.RunT(t)
-	control, n := open(t, testConfig(t, srv)), open(t, testConfig(t, srv))
-	ctx, cancel := context.WithCancel(testContext(t))
-	if err := n.Report(ctx, bigReport(1)); err != nil {
-		t.Fatal(err)
-	}
-	seqs := make(chan int64, 100)
-	done := make(chan error, 1)
-	go func() {
-		done <- control.watchAgents(ctx, time.Hour, func(r []sdk.Report) { seqs <- r[0].Seq })
-	}()
-	for want := range int64(3) {
-		if got := <-seqs; got != want+1 {
-			t.Errorf("report %d, want %d", got, want+1)
-		}
-		eventually.True(t, "a subscription", func() bool { return srv.Subscribers(sdk.Group, "agent.order") == 1 })
-		if err := n.Report(ctx, bigReport(want+2)); err != nil {
-			t.Fatal(err)
-		}
-	}
-	cancel()
-	if err := <-done; err != nil && !errors.Is(err, context.Canceled) {
-		t.Errorf("watch ended with %v", err)
 	}
 }
 

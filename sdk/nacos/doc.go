@@ -2,7 +2,7 @@
 // [sdk.Source] and [sdk.Reporter] for processes. Control uses it to publish rules and to read
 // reports. A service needs at most its [Config].
 //
-// A service calls bluegreen.Start, which connects to Nacos. [Start] returns only the client, without the adapters.
+// A service calls bluegreen.Start, which connects to Nacos.
 // Tools, and programs that use the connection for other documents too, need [Open].
 //
 // No function blocks because a server is unreachable. Connections are made on first use.

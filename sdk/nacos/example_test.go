@@ -9,23 +9,6 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 )
 
-// A process that needs only the rules follows them and reports to control. BLUE_GREEN_COLOR sets its
-// colour. A service calls bluegreen.Start instead.
-func Example() {
-	client, err := nacos.Start("order", nacos.Config{Address: "127.0.0.1:8848"})
-	if err != nil {
-		log.Fatal(err)
-	}
-	defer func() {
-		ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
-		defer cancel()
-		if err := client.Shutdown(ctx); err != nil {
-			log.Print(err)
-		}
-	}()
-	client.Subscribe(func(r *sdk.Rules) { log.Print("active: ", r.AnyActive()) })
-}
-
 // Control reads a document, replaces it unless another publisher has changed it, and reads which
 // processes follow it.
 func ExampleOpen() {

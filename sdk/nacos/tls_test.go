@@ -102,10 +102,7 @@ func TestRefusedConnections(t *testing.T) {
 			log := &logText{}
 			cfg := testConfig(t, srv)
 			cfg.Address, cfg.TLS, cfg.Logger = tt.address, tt.tls, slog.New(slog.NewTextHandler(log, nil))
-			c, err := Start("order", cfg, sdk.WithLastGoodFile(""), sdk.WithLogger(cfg.Logger))
-			if err != nil {
-				t.Fatal(err)
-			}
+			c := newClient(t, cfg)
 			defer c.Shutdown(t.Context())
 			eventually.True(t, "the source's error has a reason", func() bool {
 				err := c.Links().Source.Err

@@ -21,7 +21,6 @@ const (
 	codeNotFound               = 300
 	codeConnectionUnregistered = 301 // the client reconnects
 	codeNoHandler              = 302
-	codeBadRequest             = 400
 	codeServerError            = 500
 )
 

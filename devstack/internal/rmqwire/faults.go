@@ -60,7 +60,6 @@ type faults struct {
 	delayChanged        chan struct{} // closed when a stall changes, to wake waiting answers
 	controlFuncs        map[int]func(Request) Verdict
 	hiddenGroups        map[string]bool // hidden groups
-	notificationsToDrop int             // number of notifications to drop; negative: all
 }
 
 type refusal struct {
@@ -144,17 +143,6 @@ func (f *faults) isGroupHidden(group string) bool {
 	return f.hiddenGroups[group]
 }
 
-// shouldDropNotification reports whether to drop the current notification.
-func (f *faults) shouldDropNotification() bool {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	if f.notificationsToDrop > 0 {
-		f.notificationsToDrop--
-		return true
-	}
-	return f.notificationsToDrop < 0
-}
-
 // RefuseRequests answers the next n requests with the given code (0: any) with an error code and
 // does not apply them. A negative n refuses all requests until the next call with n = 0.
 func (s *Server) RefuseRequests(code, n, answerCode int) {
@@ -208,12 +196,4 @@ func (s *Server) HideGroup(group string, on bool) {
 			b.removeAllMembers(group)
 		}
 	}
-}
-
-// LoseNotices drops the next n notifications about changed members. A negative n drops all
-// notifications until the next call with n = 0.
-func (s *Server) LoseNotices(n int) {
-	s.faults.mu.Lock()
-	defer s.faults.mu.Unlock()
-	s.faults.notificationsToDrop = n
 }

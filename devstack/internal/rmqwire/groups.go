@@ -207,9 +207,6 @@ func (b *Broker) notifyMembersChanged(g *group) {
 		return
 	}
 	for _, p := range g.membersInJoinOrder {
-		if b.faults.shouldDropNotification() {
-			continue
-		}
 		p.send(&remoting.Command{
 			Code: remoting.ReqNotifyIDsChanged, Language: remoting.Language, Version: remoting.Version, Flag: remoting.FlagOneWay,
 			Fields: map[string]string{"consumerGroup": g.name},

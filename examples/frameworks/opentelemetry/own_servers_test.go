@@ -32,7 +32,10 @@ func startGateway(t *testing.T, channels ...*sdk.Channel) *bluegreen.App {
 	if err != nil {
 		t.Fatal(err)
 	}
-	app := bluegreen.MustStart("gateway", bluegreen.WithSource(source), bluegreen.WithoutAdapters(), bluegreen.WithIdentity(sdk.Identity{Service: "gateway"}))
+	app, err := bluegreen.Start("gateway", bluegreen.WithSource(source), bluegreen.WithoutAdapters(), bluegreen.WithIdentity(sdk.Identity{Service: "gateway"}))
+	if err != nil {
+		t.Fatal(err)
+	}
 	t.Cleanup(func() { _ = app.Stop() })
 	if err := app.Client().WaitLoaded(t.Context()); err != nil {
 		t.Fatal(err)

@@ -38,8 +38,11 @@ func startOrder(t *testing.T, state sdk.State) *bluegreen.App {
 	ch.Revision, ch.State = 1, state
 	source, err := sdk.NewMemorySource(ch)
 	mustSucceed(t, err)
-	app := bluegreen.MustStart("order", bluegreen.WithSource(source), bluegreen.WithClient(sdk.WithLogger(slog.New(slog.DiscardHandler))),
+	app, err := bluegreen.Start("order", bluegreen.WithSource(source), bluegreen.WithClient(sdk.WithLogger(slog.New(slog.DiscardHandler))),
 		bluegreen.WithIdentity(sdk.Identity{Service: "order", Color: sdk.Blue, Version: "v2"}))
+	if err != nil {
+		t.Fatal(err)
+	}
 	t.Cleanup(func() { _ = app.Stop() })
 	mustSucceed(t, app.Client().WaitLoaded(t.Context()))
 	return app

@@ -65,7 +65,10 @@ func runService(role, broker string) (err error) {
 		_, _ = io.Copy(io.Discard, os.Stdin)
 		log.Fatal("the test has ended")
 	}()
-	app := bluegreen.MustStart(s.Name)
+	app, err := bluegreen.Start(s.Name)
+	if err != nil {
+		return err
+	}
 	if s.Adapter == script.Worker {
 		return serve(app, broker, s.Topic, s.book)
 	}

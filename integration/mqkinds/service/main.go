@@ -37,7 +37,7 @@ func main() {
 	rlog.SetLogLevel("fatal")
 	primitive.PanicHandler = func(v any) { log.Print("panic in the client: ", v) }
 	if !p.IsPlain {
-		p.app = bluegreen.MustStart(p.Service)
+		p.app = must(bluegreen.Start(p.Service))
 	}
 	switch p.Service {
 	case "gateway":

@@ -100,7 +100,7 @@ func (o *orderService) startJob() {
 		sendSync(ctx, o.common, o.newMessage(mqkinds.Job, int(o.jobRuns.Add(1)), 0))
 	}
 	if !o.IsPlain {
-		cron.MustAdd(o.app, "bill", "* * * * * *", func(ctx context.Context, _ time.Time) error { run(ctx); return nil })
+		check(cron.Add(o.app, "bill", "* * * * * *", func(ctx context.Context, _ time.Time) error { run(ctx); return nil }))
 		return
 	}
 	stopped := make(chan struct{})

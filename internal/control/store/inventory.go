@@ -15,9 +15,11 @@ import (
 
 // Inventory is what an orchestrator knows about the processes at one moment.
 type Inventory struct {
-	Replicas map[string]int      // as for WithReplicas
-	Dead     []string            // as for WithDead
-	Alive    map[string][]string // as for WithAlive
+	Replicas map[string]int // as for WithReplicas
+	Dead     []string       // as for WithDead
+	// Alive has the hosts on which the processes of a service may run, such as its pods. A missing process on any
+	// other host counts as dead. Services without an entry are not affected.
+	Alive map[string][]string
 }
 
 // InventoryMaxAge is how long a wait uses an answer of the orchestrator.
@@ -89,8 +91,7 @@ func describeLostHost(id sdk.Identity) string {
 	return "host " + id.Host + " is no longer listed for the service"
 }
 
-// RecordDeaths records the processes that are dead according to WithDead, WithAlive and
-// WithInventory.
+// RecordDeaths records the processes that are dead according to WithDead and WithInventory.
 func (s *settings) RecordDeaths(r *roster.Roster) {
 	if r.StartRevision == 0 {
 		return
@@ -98,16 +99,10 @@ func (s *settings) RecordDeaths(r *roster.Roster) {
 	_, missing := r.PresentAndMissing()
 	for _, m := range missing {
 		id := m.Report.Identity
-		hosts, named := s.AliveHosts[id.Service]
-		switch {
-		case s.DeadBootIDs[id.Boot]:
+		if s.DeadBootIDs[id.Boot] {
 			r.DeclareDead(id.Boot, s.Author, cmp.Or(s.Note, "declared dead by the operator"))
-		case named && !hosts[id.Host]:
-			r.DeclareDead(id.Boot, s.Author, describeLostHost(id))
-		default:
-			if reason := s.Inventory.lastAnswer().deathReason(m); reason != "" {
-				r.DeclareDead(id.Boot, s.Author, reason)
-			}
+		} else if reason := s.Inventory.lastAnswer().deathReason(m); reason != "" {
+			r.DeclareDead(id.Boot, s.Author, reason)
 		}
 	}
 }

@@ -119,23 +119,6 @@ func WithDead(boots ...string) Option {
 	})
 }
 
-// WithAlive sets the hosts on which processes of a service may run, by service. A missing process
-// on any other host counts as dead. This suits services in which each process has its own host
-// name, such as pods: the list then comes from the orchestrator. WithAlive does not affect
-// services without an entry. A process that reports never counts as dead. For a list that changes
-// during the life of the store, use [WithInventory].
-func WithAlive(hosts map[string][]string) Option {
-	return optionFunc(func(c *settings) {
-		c.AliveHosts = map[string]map[string]bool{}
-		for service, list := range hosts {
-			c.AliveHosts[service] = map[string]bool{}
-			for _, host := range list {
-				c.AliveHosts[service][host] = true
-			}
-		}
-	})
-}
-
 // WithInventory sets a function that asks the orchestrator. A wait calls it when its last answer is
 // 5 s old, and after a process has disappeared. So the store follows an autoscaler during a release.
 // An error blocks the wait until the function answers again. [WithReplicas] has priority.

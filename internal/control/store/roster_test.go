@@ -45,13 +45,13 @@ func TestStoredRosterSurvivesControllerRestart(t *testing.T) {
 			return w.newController()
 		}, false},
 		{"by the list of hosts", func(w *testCluster, _ string) *Store {
-			return w.newController(WithAlive(map[string][]string{"gateway": {"another-pod"}}))
+			return w.newController(withAliveHosts(map[string][]string{"gateway": {"another-pod"}}))
 		}, false},
 		{"its host is alive", func(w *testCluster, boot string) *Store {
-			return w.newController(WithAlive(map[string][]string{"gateway": {"h-" + boot}}))
+			return w.newController(withAliveHosts(map[string][]string{"gateway": {"h-" + boot}}))
 		}, true},
 		{"another service's hosts", func(w *testCluster, _ string) *Store {
-			return w.newController(WithAlive(map[string][]string{"order": {}}))
+			return w.newController(withAliveHosts(map[string][]string{"order": {}}))
 		}, true},
 	}
 	for _, tt := range tests {
@@ -279,4 +279,8 @@ func TestRosterReturnsTheStoredDocument(t *testing.T) {
 		want.Dead[0].By, want.Processes["order/blue"][0].Boot = "", ""
 		_ = mustFail[*sdk.FieldError](t, want.Validate(), "dead[0]", "no boot id")
 	})
+}
+
+func withAliveHosts(hosts map[string][]string) Option {
+	return WithInventory(func(context.Context) (Inventory, error) { return Inventory{Alive: hosts}, nil })
 }

@@ -39,7 +39,6 @@ type settings struct {
 	Replicas               map[string]int
 	AddedOrRemovedServices []string
 	DeadBootIDs            map[string]bool
-	AliveHosts             map[string]map[string]bool // by service
 	Inventory              *InventorySource
 
 	Observers               []func(Event)

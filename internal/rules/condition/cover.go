@@ -9,12 +9,6 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/message"
 )
 
-// Implies reports whether every request that matches all of these conditions also matches all of
-// the others. It handles the common cases and returns false if it cannot decide.
-func Implies(these, others []Condition) bool {
-	return implicationChecker{}.implies(&Condition{All: these}, &Condition{All: others})
-}
-
 // implicationChecker compares conditions. It contains the compiled form of each condition that it has seen.
 type implicationChecker map[*Condition]leaf
 

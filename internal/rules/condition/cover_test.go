@@ -41,7 +41,7 @@ func TestImplies(t *testing.T) {
 		{"{any: [{attribute: a, in: [x]}, {attribute: a, in: [y]}]}", "{attribute: a, in: [x, y]}", true},
 		{"{not: {attribute: a, in: [x, y]}}", "{not: {attribute: a, in: [x]}}", true},
 	} {
-		if got := Implies([]Condition{parseCondition(t, tt.these)}, []Condition{parseCondition(t, tt.others)}); got != tt.want {
+		if got := impliesAll([]Condition{parseCondition(t, tt.these)}, []Condition{parseCondition(t, tt.others)}); got != tt.want {
 			t.Errorf("%s implies %s: %v, want %v", tt.these, tt.others, got, tt.want)
 		}
 	}
@@ -144,7 +144,7 @@ func TestImpliesAndNeverAreSound(t *testing.T) {
 						}
 					}
 				}
-				if !Implies([]Condition{x}, []Condition{y}) {
+				if !impliesAll([]Condition{x}, []Condition{y}) {
 					continue
 				}
 				implied++
@@ -187,4 +187,10 @@ func unmarshal(text string, into *Condition) (err error) {
 		}
 	}()
 	return yaml.Unmarshal([]byte(text), into)
+}
+
+// impliesAll reports whether every request that matches all of these conditions also matches all of
+// the others. It handles the common cases and returns false if it cannot decide.
+func impliesAll(these, others []Condition) bool {
+	return implicationChecker{}.implies(&Condition{All: these}, &Condition{All: others})
 }

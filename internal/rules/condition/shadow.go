@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// Shadows returns for each rule the index of the first earlier rule that it [Implies], or -1. A rule
+// Shadows returns for each rule the index of the first earlier rule that it implies, or -1. A rule
 // is a list of conditions that must all match. Only pairs for which applies returns true count.
 //
 // It compares a rule only with earlier rules that can match one of its values. The time is linear

@@ -23,7 +23,7 @@ func TestShadowsMatchesPairwiseComparison(t *testing.T) {
 		for i, got := range Shadows(rules, applies) {
 			want := -1
 			for j := range slices.Backward(rules[:i]) {
-				if applies(j, i) && Implies(rules[i], rules[j]) {
+				if applies(j, i) && impliesAll(rules[i], rules[j]) {
 					want, found = j, found+1
 				}
 			}

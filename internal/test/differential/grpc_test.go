@@ -204,7 +204,10 @@ func TestGRPC(t *testing.T) {
 	defer plain.Stop()
 	config := nacos.Config{Address: devstack.RunT(t).Addr()}
 	start := func(id sdk.Identity) *bluegreen.App {
-		app := bluegreen.MustStart(id.Service, bluegreen.WithIdentity(id), bluegreen.WithNacos(config), bluegreen.WithClient(quiet...))
+		app, err := bluegreen.Start(id.Service, bluegreen.WithIdentity(id), bluegreen.WithNacos(config), bluegreen.WithClient(quiet...))
+		if err != nil {
+			t.Fatal(err)
+		}
 		t.Cleanup(func() { _ = app.Stop() })
 		return app
 	}

@@ -103,8 +103,11 @@ func TestGRPCOfATeamWithTracing(t *testing.T) {
 	first := append([]grpc.DialOption{grpc.WithUnaryInterceptor(injectTrace)}, dialOptions...)
 	last := append([]grpc.DialOption{grpc.WithChainUnaryInterceptor(injectTrace)}, dialOptions...)
 	for _, state := range []sdk.State{sdk.Idle, sdk.Active} {
-		app := bluegreen.MustStart("web", bluegreen.WithIdentity(sdk.Identity{Service: "web", Color: sdk.Blue}),
+		app, err := bluegreen.Start("web", bluegreen.WithIdentity(sdk.Identity{Service: "web", Color: sdk.Blue}),
 			bluegreen.WithSource(must(sdk.NewMemorySource(newChannel(state)))), bluegreen.WithClient(quiet...))
+		if err != nil {
+			t.Fatal(err)
+		}
 		t.Cleanup(func() { _ = app.Stop() })
 		app.Tracer().Wait(t.Context())
 		request, trail := app.Tracer().Start(t.Context(), nil)

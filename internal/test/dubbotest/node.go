@@ -89,7 +89,7 @@ type Config struct {
 	FullWeight      int       // weight of the larger share; 0 for the default
 	OTLPAddr        string    // host:port that receives spans by OTLP over HTTP; "" for no spans
 	Overrides       Overrides // unusual settings
-	UseInstall      bool      // use nacos.Start and rpc.Install instead of bluegreen.Start; their own settings imply it
+	UseInstall      bool      // use a client of its own and rpc.Install instead of bluegreen.Start; their own settings imply it
 	Env             []string  // further environment variables, key=value
 }
 

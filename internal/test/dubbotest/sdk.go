@@ -11,6 +11,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen"
 	"github.com/bluegreen-go/bluegreen/internal/test/login"
+	"github.com/bluegreen-go/bluegreen/internal/test/nacosclient"
 	"github.com/bluegreen-go/bluegreen/registry"
 	"github.com/bluegreen-go/bluegreen/rpc"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -57,7 +58,7 @@ func (n *node) startSDK() error {
 }
 
 func (n *node) install(opts []sdk.Option) (err error) {
-	if n.sdk, err = nacos.Start(n.cfg.App, n.rulesConfig(), opts...); err != nil {
+	if n.sdk, err = nacosclient.Start(n.cfg.App, n.rulesConfig(), opts...); err != nil {
 		return err
 	}
 	n.tracer = tracing.New(n.sdk)

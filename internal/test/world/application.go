@@ -15,6 +15,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/bggrpc"
 	"github.com/bluegreen-go/bluegreen/bghttp"
 	"github.com/bluegreen-go/bluegreen/internal/system/network"
+	"github.com/bluegreen-go/bluegreen/registry"
 )
 
 // Application replaces the model's code and users with the handlers and clients of a test. Its story needs services=3.
@@ -140,5 +141,5 @@ func (p *process) servePay(method func(context.Context) error) error {
 	}
 	server := grpc.NewServer(bggrpc.ServerOptions(p)...)
 	server.RegisterService(&grpc.ServiceDesc{ServiceName: grpcInterface("pay"), Methods: []grpc.MethodDesc{{MethodName: "Call", Handler: handler}}}, nil)
-	return bggrpc.Serve(p, server, l, bggrpc.WithRecord("", "pay"))
+	return bggrpc.Serve(p, server, l, bggrpc.As(registry.Record{Name: "pay"}))
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/bggrpc"
 	"github.com/bluegreen-go/bluegreen/internal/report/census"
 	"github.com/bluegreen-go/bluegreen/internal/system/network"
+	"github.com/bluegreen-go/bluegreen/registry"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -74,7 +75,7 @@ func (p *process) serveGRPC() error {
 	server.RegisterService(&grpc.ServiceDesc{
 		ServiceName: grpcInterface(p.host.service), Methods: []grpc.MethodDesc{{MethodName: "Call", Handler: p.handleGRPC}, {MethodName: "Export", Handler: p.handleGRPC}},
 	}, nil)
-	return bggrpc.Serve(p, server, l, bggrpc.WithRecord("", p.host.service))
+	return bggrpc.Serve(p, server, l, bggrpc.As(registry.Record{Name: p.host.service}))
 }
 
 // handleGRPC does the work of generated code, and runs the handler.

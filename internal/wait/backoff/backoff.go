@@ -42,8 +42,5 @@ func (s *Sequence) Next() time.Duration {
 	return s.policy.Delay(s.failures - 1)
 }
 
-// Failures returns the number of failures since the start or the last Reset.
-func (s *Sequence) Failures() int { return s.failures }
-
 // Reset starts the sequence again. Call it after a success.
 func (s *Sequence) Reset() { s.failures = 0 }

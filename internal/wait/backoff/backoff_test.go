@@ -37,9 +37,6 @@ func TestJitterStaysInUpperHalfOfDelay(t *testing.T) {
 func TestResetRestartsSequence(t *testing.T) {
 	s := Policy{First: 1, Max: 3}.Start()
 	got := []time.Duration{s.Next(), s.Next(), s.Next()}
-	if s.Failures() != 3 {
-		t.Errorf("got %d failures, want 3", s.Failures())
-	}
 	s.Reset()
 	got = append(got, s.Next())
 	if want := []time.Duration{1, 2, 3, 1}; !slices.Equal(got, want) {

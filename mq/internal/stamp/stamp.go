@@ -167,7 +167,7 @@ func (s *Stamper) epochProperty() string {
 
 // Receive continues the request of a received message, or begins one. Call it before the message is
 // handled. The returned context contains the trace and the trail. The decisions are those of
-// [mq.Decisions], so they are corrected by the current rules. The caller opens the trail, and
+// [mq.Serving], so they are corrected by the current rules. The caller opens the trail, and
 // closes it if its call was the one that opened it, as for [tracing.Tracer.Receive].
 func (s *Stamper) Receive(ctx context.Context, msg propagation.TextMapCarrier) (context.Context, *tracing.Trail) {
 	if s.config.Propagator != nil {

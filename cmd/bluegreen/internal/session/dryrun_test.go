@@ -13,7 +13,7 @@ func TestDryRunHasAllMethodsForTheStore(t *testing.T) {
 	wrappertest.CheckMethods(t, &dryRunBackend{}, &nacos.Nacos{},
 		"Remove", "Swap", "SelfTest", "CheckWritable", "CheckAbilities", // they would write
 		"CheckAdminAPI", // only lint calls it
-		"Watch", "WatchAgents", "Report", "Reporter", "Peers", "Location", "Close", "String", "GoString")
+		"Watch", "Report", "Reporter", "Peers", "Location", "Close", "String", "GoString")
 }
 
 func TestDryRunListsStoredAndWrittenDocuments(t *testing.T) {

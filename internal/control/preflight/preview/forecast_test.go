@@ -225,7 +225,7 @@ func TestSimulatedRequestsStayOnOneColor(t *testing.T) {
 	for _, key := range []string{"", "user-id"} {
 		ch := newCheckoutChannel(key)
 		traffic := Generate(ch, 7, 6_000, 1_000)
-		out, err := Simulate(ch, mustParsePlan(t, shopPlan), traffic, Setting{})
+		out, err := Simulate(t.Context(), ch, mustParsePlan(t, shopPlan), traffic, Setting{})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -260,7 +260,7 @@ func TestSimulatedRequestsStayOnOneColor(t *testing.T) {
 func TestSimulationIsDeterministic(t *testing.T) {
 	run := func(seed uint64) string {
 		ch := newCheckoutChannel("")
-		out, err := Simulate(ch, mustParsePlan(t, shopPlan), Generate(ch, seed, 500, 50), Setting{})
+		out, err := Simulate(t.Context(), ch, mustParsePlan(t, shopPlan), Generate(ch, seed, 500, 50), Setting{})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -293,7 +293,7 @@ func TestSimulateManyServices(t *testing.T) {
 				traffic[i].Calls = ch.Services
 			}
 		}
-		out, err := SimulateContext(ctx, ch, mustParsePlan(t, shopPlan), traffic, Setting{})
+		out, err := Simulate(ctx, ch, mustParsePlan(t, shopPlan), traffic, Setting{})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -308,7 +308,7 @@ func TestSimulateManyServices(t *testing.T) {
 func TestSimulationEndsWithContext(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	ch, seen := newCheckoutChannel(""), 0
-	_, err := SimulateContext(ctx, ch, mustParsePlan(t, shopPlan), Generate(ch, 7, 100, 10), Setting{Progress: func(document, of int) {
+	_, err := Simulate(ctx, ch, mustParsePlan(t, shopPlan), Generate(ch, 7, 100, 10), Setting{Progress: func(document, of int) {
 		if seen++; document != seen || of != 17 {
 			t.Errorf("document %d of %d, want %d of 17", document, of, seen)
 		}
@@ -390,7 +390,7 @@ func TestSimulationAppliesGrayRules(t *testing.T) {
 		ch := newCheckoutChannel("")
 		tt.rule.Name, tt.rule.Color = "one", sdk.Blue
 		ch.Entry, ch.Requires = []sdk.EntryRule{tt.rule}, []string{"entry-rules"}
-		out, err := Simulate(ch, mustParsePlan(t, shopPlan), []Request{{Seed: &seed, Attributes: map[string]string{"user": "ann"}, At: tt.at}}, tt.setting)
+		out, err := Simulate(t.Context(), ch, mustParsePlan(t, shopPlan), []Request{{Seed: &seed, Attributes: map[string]string{"user": "ann"}, At: tt.at}}, tt.setting)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -64,19 +64,15 @@ type Setting struct {
 	Progress func(document, of int)
 }
 
-// Simulate sends traffic through each document of the release. It uses the functions that processes
-// use to decide: [sdk.Rules.DecideRoot] where a request enters, [sdk.Rules.Decide] at each call and
-// [sdk.Rules.Arrive] at each service. It assumes that every service has processes of both colours,
-// and that callers see all registered ones. The result depends only on the arguments.
-func Simulate(ch *sdk.Channel, p *plan.Plan, traffic []Request, in Setting) (*Outcome, error) {
-	return SimulateContext(context.Background(), ch, p, traffic, in)
-}
-
 // requestsPerContextCheck is the number of requests after which a simulation checks whether ctx has ended.
 const requestsPerContextCheck = 1024
 
-// SimulateContext is like [Simulate], but returns the error of ctx when ctx ends.
-func SimulateContext(ctx context.Context, ch *sdk.Channel, p *plan.Plan, traffic []Request, in Setting) (*Outcome, error) {
+// Simulate sends traffic through each document of the release. It uses the functions that processes
+// use to decide: [sdk.Rules.DecideRoot] where a request enters, [sdk.Rules.Decide] at each call and
+// [sdk.Rules.Arrive] at each service. It assumes that every service has processes of both colours,
+// and that callers see all registered ones. The result depends only on the arguments. When ctx ends, it
+// returns the error of ctx.
+func Simulate(ctx context.Context, ch *sdk.Channel, p *plan.Plan, traffic []Request, in Setting) (*Outcome, error) {
 	docs, err := Documents(ch, p)
 	if err != nil {
 		return nil, err

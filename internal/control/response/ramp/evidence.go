@@ -16,8 +16,6 @@ const (
 	// QuietRequests is the number of requests that a quiet service must serve before the old code goes. Code that fails
 	// a fifth of its requests serves that many without a failure in about 1 of 100 releases.
 	QuietRequests = 20
-	// QuietFailures is that part of failed requests.
-	QuietFailures = 0.2
 	// QuietRate is the number of requests a second of the quietest service that a release waits for.
 	QuietRate = 0.1
 	// MinMeasuredRate is how low a measurement of [QuietRate] may be by chance.

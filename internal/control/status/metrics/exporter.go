@@ -21,21 +21,18 @@ type optionFunc func(*config)
 
 func (f optionFunc) apply(c *config) { f(c) }
 
+const (
+	// cacheDuration is how long the result of one reading of Nacos is reused for further scrapes.
+	cacheDuration = 5 * time.Second
+	// readTimeout limits a reading. It is half of Prometheus' default timeout of a scrape.
+	readTimeout = 5 * time.Second
+)
+
 type config struct {
-	cacheDuration time.Duration
-	readTimeout   time.Duration
-	storeOptions  []store.Option
-	listJobs      func(context.Context) ([]status.Job, error)
-	collectors    []prometheus.Collector
+	storeOptions []store.Option
+	listJobs     func(context.Context) ([]status.Job, error)
+	collectors   []prometheus.Collector
 }
-
-// WithEvery sets how long the result of one reading of Nacos is reused for further scrapes. The
-// default is 5 s.
-func WithEvery(d time.Duration) Option { return optionFunc(func(c *config) { c.cacheDuration = d }) }
-
-// WithLimit sets the timeout of a reading. The default is 5 s, half of Prometheus' default timeout
-// of a scrape.
-func WithLimit(d time.Duration) Option { return optionFunc(func(c *config) { c.readTimeout = d }) }
 
 // WithStore sets options of the store that determines the status of channels, such as
 // [store.WithReplicas].
@@ -67,7 +64,7 @@ type Exporter struct {
 // New returns an exporter for the channels in the backend. It returns an error if two collectors
 // have a metric with the same name.
 func New(backend store.Backend, opts ...Option) (*Exporter, error) {
-	e := &Exporter{backend: backend, cfg: config{cacheDuration: 5 * time.Second, readTimeout: 5 * time.Second}, startedRequests: newRequestCounter(), monitors: map[string]*verdict.Monitor{}}
+	e := &Exporter{backend: backend, startedRequests: newRequestCounter(), monitors: map[string]*verdict.Monitor{}}
 	for _, o := range opts {
 		o.apply(&e.cfg)
 	}
@@ -102,10 +99,10 @@ func (e *Exporter) Collect(to chan<- prometheus.Metric) {
 func (e *Exporter) currentMetrics() []prometheus.Metric {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if !e.cachedAt.IsZero() && time.Since(e.cachedAt) < e.cfg.cacheDuration {
+	if !e.cachedAt.IsZero() && time.Since(e.cachedAt) < cacheDuration {
 		return e.cachedMetrics
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), e.cfg.readTimeout)
+	ctx, cancel := context.WithTimeout(context.Background(), readTimeout)
 	defer cancel()
 	began := time.Now()
 	v, err := readSnapshot(ctx, e.backend, e.cfg.storeOptions, e.monitors)

@@ -209,7 +209,7 @@ type fakeVersionSetReporter sdk.LineReport
 
 func (fakeVersionSetReporter) Behind(*sdk.Channel) []string { return nil }
 
-func (s fakeVersionSetReporter) Lines() []sdk.LineReport { return []sdk.LineReport{sdk.LineReport(s)} }
+func (s fakeVersionSetReporter) Section() any { return sdk.LineReport(s) }
 
 func TestMetricsCountProcessesAndUnitsOfVersionSets(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *fakeBackend) {
@@ -225,14 +225,14 @@ func TestMetricsCountProcessesAndUnitsOfVersionSets(t *testing.T) {
 // Several scrapes share one reading. If Nacos or a channel cannot be read, a metric shows it.
 func TestScrapesShareOneReadAndShowFailures(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *fakeBackend) {
-		e := w.newExporter(WithEvery(10 * time.Second))
+		e := w.newExporter()
 		w.reportReadCount.Store(0)
 		for range 9 {
 			scrape(t, e)
-			time.Sleep(time.Second)
+			time.Sleep(time.Second / 2)
 		}
 		if n := w.reportReadCount.Load(); n != 1 {
-			t.Errorf("%d readings for 9 scrapes in 9 s, want 1", n)
+			t.Errorf("%d readings for 9 scrapes in 4.5 s, want 1", n)
 		}
 		w.SetError(errors.New("away"))
 		time.Sleep(10 * time.Second)

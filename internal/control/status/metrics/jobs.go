@@ -11,14 +11,14 @@ import (
 // readingsPerJobReading makes readings of jobs rarer than others, because they need a request for each shard.
 const readingsPerJobReading = 6
 
-// WithJobs adds the metrics of the timed jobs that list returns. Its result is reused six times as long as [WithEvery] says.
+// WithJobs adds the metrics of the timed jobs that list returns. Its result is reused for 30 s.
 func WithJobs(list func(context.Context) ([]status.Job, error)) Option {
 	return optionFunc(func(c *config) { c.listJobs = list })
 }
 
 // jobMetrics returns the metrics of the last reading of the jobs, or reads them again. The caller holds e.mu.
 func (e *Exporter) jobMetrics(ctx context.Context) metricList {
-	if e.cfg.listJobs == nil || time.Since(e.jobsReadAt) < readingsPerJobReading*e.cfg.cacheDuration {
+	if e.cfg.listJobs == nil || time.Since(e.jobsReadAt) < readingsPerJobReading*cacheDuration {
 		return e.cachedJobMetrics
 	}
 	jobs, err := e.cfg.listJobs(ctx)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/rpc"
 	"github.com/bluegreen-go/bluegreen/rpc/dubboyaml"
+	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/sdk/health"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 	"github.com/bluegreen-go/bluegreen/tracing"
@@ -28,10 +29,19 @@ func (p *process) prepareDubbo() error {
 	if err != nil {
 		return err
 	}
-	client, err := nacos.Start(*name, cfg)
+	id, err := sdk.IdentityFromEnv(*name)
 	if err != nil {
 		return err
 	}
+	source, err := nacos.Open(cfg)
+	if err != nil {
+		return err
+	}
+	client, err := sdk.NewClient(id, source, sdk.WithReporter(source.Reporter()))
+	if err != nil {
+		return err
+	}
+	client.OnShutdown(sdk.StopClients, "nacos", source.Close)
 	registries, err := dubboyaml.Registries()
 	if err != nil {
 		return err

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/test/login"
+	"github.com/bluegreen-go/bluegreen/internal/test/nacosclient"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 )
@@ -34,7 +35,7 @@ func main() {
 }
 
 func run(service, channel, dir string, poll time.Duration, cfg nacos.Config) error {
-	client, err := nacos.Start(service, cfg, sdk.WithLogger(cfg.Logger), sdk.WithLastGoodFile(filepath.Join(dir, "last-good.yaml")), sdk.WithPollInterval(poll))
+	client, err := nacosclient.Start(service, cfg, sdk.WithLogger(cfg.Logger), sdk.WithLastGoodFile(filepath.Join(dir, "last-good.yaml")), sdk.WithPollInterval(poll))
 	if err != nil {
 		return err
 	}

@@ -92,7 +92,11 @@ func run() (err error) {
 	}
 	stage, _ := os.ReadFile(script.AdoptionFile) // most rows have none
 	if p.adoption = script.Adoption(stage); p.Adapter != script.Plain && p.adoption != script.OnlyEtcd && p.adoption != script.WithoutSDK {
-		p.app = bluegreen.MustStart(p.Name, opts...)
+		app, err := bluegreen.Start(p.Name, opts...)
+		if err != nil {
+			return err
+		}
+		p.app = app
 	}
 	p.applyChanges()
 	if err := p.followSettings(); err != nil {

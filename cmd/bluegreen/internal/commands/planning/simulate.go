@@ -91,7 +91,7 @@ func newSimulateCommand(g *session.Globals) *cobra.Command {
 			setting.Progress = func(document, of int) {
 				activity.SetDescription(fmt.Sprintf("simulating document %d of %d with %d requests", document, of, len(traffic)))
 			}
-			out, err := preview.SimulateContext(cmd.Context(), ch, p, traffic, setting)
+			out, err := preview.Simulate(cmd.Context(), ch, p, traffic, setting)
 			activity.Stop()
 			if err != nil {
 				return err
