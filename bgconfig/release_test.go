@@ -11,7 +11,6 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/bluegreen-go/bluegreen/internal/control/plan"
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
 	"github.com/bluegreen-go/bluegreen/internal/report/appconfig"
@@ -318,19 +317,17 @@ func TestTwoChannelsCannotReleaseOneDocument(t *testing.T) {
 	})
 }
 
-func TestStoredPlanSuitsEarlierVersions(t *testing.T) {
+func TestRecordHasTheAPIVersionThat090Expects(t *testing.T) {
 	withCluster(t, func(c *cluster) {
-		rec, err := c.runnerWith("new").BeginStage(c.t.Context(), planOf("r1", withConfig+"stages: [{name: pre, drain: {steps: [25]}}]"), "pre")
+		_, err := c.runnerWith("new").BeginStage(c.t.Context(), planOf("r1", withConfig+"stages: [{name: pre, drain: {steps: [25]}}]"), "pre")
 		c.must(err)
 		var stored struct {
 			APIVersion string `yaml:"apiVersion"`
-			Plan       string
 		}
 		text, _ := c.nacos.Load(c.t.Context(), catalog.Release+channel)
 		c.must(yaml.Unmarshal([]byte(text), &stored))
-		p, err := plan.ParseStage(stored.Plan, "pre")
-		if c.must(err); stored.APIVersion == sdk.APIVersion || p.Config != nil || p.Release == "r1" || len(p.Steps()) != len(rec.ParsedPlan().Steps()) {
-			t.Errorf("got %+v; want another apiVersion, and the same steps under another name without config", stored)
+		if want := sdk.APIVersion + ".3"; stored.APIVersion != want {
+			t.Errorf("got %s, want %s", stored.APIVersion, want)
 		}
 	})
 }

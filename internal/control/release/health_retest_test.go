@@ -26,7 +26,7 @@ func (w *testCluster) asVersion040(text string) {
 	if err != nil {
 		w.t.Fatal(err)
 	}
-	w.backend.Put(catalog.Release+"checkout", strings.NewReplacer("findsCause:", "ignored1:", "mayWitness:", "ignored2:").Replace(rec.StoredText()))
+	w.backend.Put(catalog.Release+"checkout", strings.ReplaceAll(rec.StoredText(), "mayWitness:", "ignored:"))
 }
 
 // failAtFullLoad lets 40 % of the requests of some versions fail, from the time at which blue first has all of them.

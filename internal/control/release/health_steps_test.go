@@ -9,8 +9,6 @@ import (
 	"testing"
 	"time"
 
-	"go.yaml.in/yaml/v3"
-
 	"github.com/bluegreen-go/bluegreen/internal/control/plan"
 	"github.com/bluegreen-go/bluegreen/internal/control/release/clock"
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
@@ -176,21 +174,12 @@ func TestLateFaultIsAnnouncedAndStopsAReleaseWithoutAWitness(t *testing.T) {
 	})
 }
 
-func TestFinalHoldWatchesLongerAndHidesFromEarlierVersions(t *testing.T) {
+func TestFinalHoldWatchesLonger(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *testCluster) {
 		began := time.Now()
 		w.startShopTraffic(func(string, *rand.Rand) bool { return time.Since(began) > 5*time.Minute })
 		rec, _ := runUntilStatus(t, w, healthPlan+"verify: {finalHold: 10m, witness: false}\n", record.Failed)
 		wantText(t, rec.State.Why, `^worse than before the release`)
-		var s struct {
-			Plan         string
-			WrittenPlan  string `yaml:"writtenPlan"`
-			CompletePlan string `yaml:"completePlan"`
-		}
-		err := yaml.Unmarshal([]byte(rec.StoredText()), &s)
-		if err != nil || strings.Contains(s.Plan+s.WrittenPlan, "finalHold") || strings.Contains(s.Plan+s.WrittenPlan+s.CompletePlan, "witness") {
-			t.Errorf("earlier versions cannot read %s", rec.StoredText())
-		}
 	})
 }
 

@@ -67,7 +67,7 @@ func (k EventKind) HasShare() bool {
 	return ApproachSentences[k] != "" || slices.Contains([]EventKind{Moved, Resumed, TakenBack}, k)
 }
 
-// ApproachSentences has the words for the shares that lead up to a step. Runners of version 0.5.0 read them.
+// ApproachSentences has the words for the shares that lead up to a step. The logs of records up to 0.5.0 have only these.
 var ApproachSentences = map[EventKind]string{
 	LoadTest:    "load test",
 	RampStart:   "the ramp begins with few requests",
@@ -79,7 +79,7 @@ const QuestionPrefix = "the health gate needs a decision: "
 
 func (e Event) isQuestionOfGate() bool { return e.Kind == Asked && e.Cause != Unmigrated }
 
-// Sentence returns the event in English, in the form that runners of version 0.5.0 parse.
+// Sentence returns the event in English.
 func (e Event) Sentence() string {
 	switch {
 	case e.isQuestionOfGate():

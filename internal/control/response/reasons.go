@@ -2,7 +2,7 @@ package response
 
 import "github.com/bluegreen-go/bluegreen/internal/message"
 
-// The reasons of events. Runners of version 0.5.0 search the English texts of textOutside and textLimit, so those must stay.
+// The reasons of events. The logs of records up to 0.5.0 have only the English texts of textOutside and textLimit.
 
 // Parts of other reasons.
 var (

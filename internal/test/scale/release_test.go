@@ -1,23 +1,17 @@
 package scale
 
 import (
-	"errors"
 	"fmt"
 	"math"
 	"math/rand/v2"
-	"reflect"
 	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
 
-	"go.yaml.in/yaml/v3"
-
-	"github.com/bluegreen-go/bluegreen/internal/control/plan"
 	"github.com/bluegreen-go/bluegreen/internal/control/release"
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/report/outcome"
-	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -59,12 +53,6 @@ func TestRampGrowsFromItsStartRate(t *testing.T) {
 		isNear := func(a, b float64) bool { return math.Abs(a/b-1) < 0.25 }
 		if want := []float64{0.0025, 0.01, 0.04, 0.1}; !slices.EqualFunc(slices.CompactFunc(got, isNear), want, isNear) {
 			t.Errorf("got the shares %v, want %v", got, want)
-		}
-		var stored struct{ Plan string }
-		text, err := f.store.Load(t.Context(), catalog.Release+channel)
-		f.must(errors.Join(err, yaml.Unmarshal([]byte(text), &stored)))
-		if p, err := plan.Parse(stored.Plan); err != nil || p.Ramp.StartRate != 0 || !reflect.DeepEqual(p.Steps(), f.record().ParsedPlan().Steps()) {
-			t.Errorf("earlier versions read the plan %q, %v; want the same steps without startRate", stored.Plan, err)
 		}
 	})
 }

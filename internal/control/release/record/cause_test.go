@@ -4,15 +4,13 @@ import (
 	"strings"
 	"testing"
 
-	"go.yaml.in/yaml/v3"
-
 	"github.com/bluegreen-go/bluegreen/internal/control/fleet/counts"
 	"github.com/bluegreen-go/bluegreen/internal/control/plan"
 	"github.com/bluegreen-go/bluegreen/internal/report/outcome"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-func TestSampledTracesLinkToTheViewerThatEarlierVersionsDoNotSee(t *testing.T) {
+func TestSampledTracesLinkToTheViewer(t *testing.T) {
 	text := planHead + "deploy: {manual: true}\ntraceURL: https://traces.example/{traceId}\n"
 	p, err := plan.Parse(text)
 	if err != nil {
@@ -42,9 +40,5 @@ func TestSampledTracesLinkToTheViewerThatEarlierVersionsDoNotSee(t *testing.T) {
 	want := "https://traces.example/02" + strings.Repeat("0", 30)
 	if c := rec.Facts.Cause; c == nil || len(c.Examples) != 2 || c.Examples[0].Link != want || c.Examples[1].Link != "" {
 		t.Errorf("got %+v, want the link %s only for the sampled trace", c, want)
-	}
-	var s storedRecord
-	if err := yaml.Unmarshal([]byte(stored), &s); err != nil || strings.Contains(s.Plan+s.WrittenPlan+s.CompletePlan+s.LatestPlan, "traceURL") || rec.plan.TraceURL == "" {
-		t.Errorf("got %v, want the field only in the newest plan:\n%s", err, stored)
 	}
 }

@@ -1,7 +1,6 @@
 package record
 
 import (
-	"strings"
 	"testing"
 	"time"
 
@@ -48,7 +47,7 @@ func TestSentencesOfVersion050BecomeEvents(t *testing.T) {
 	}
 }
 
-func TestStoredEventKeepsItsCodeAndThePresentRules(t *testing.T) {
+func TestStoredEventKeepsItsCode(t *testing.T) {
 	p, err := plan.Parse(diagramPlan)
 	if err != nil {
 		t.Fatal(err)
@@ -58,9 +57,6 @@ func TestStoredEventKeepsItsCodeAndThePresentRules(t *testing.T) {
 	text, _ := rec.Render()
 	if rec, err = Parse("checkout", text); err != nil || rec.Log[0].Event != want {
 		t.Errorf("got %v, or another event than %+v in\n%s", err, want, text)
-	}
-	if !strings.Contains(text, "allSteps: true") || !strings.Contains(text, "findsCause: true") {
-		t.Errorf("version 0.5.0 would apply older rules to\n%s", text)
 	}
 }
 

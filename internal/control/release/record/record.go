@@ -4,7 +4,7 @@
 //     ../../states.md shows them.
 //   - route.go names the lists of steps, and events.go gives each change its kind and its cause.
 //   - record.go applies a change, and stored.go reads and writes the text of the document.
-//     envelope.go keeps a plan with versions from earlier runners.
+//     version090.go has what the commands of 0.9.0 need, and the files earlier_*.go read records of earlier versions.
 //   - versions.go says from which version to which each service goes. train.go observes them, replacement.go
 //     inherits them, and drift.go compares them with what runs after the release.
 //   - code.go says whether a colour should run the old or the new versions. target.go derives the deployments from

@@ -32,19 +32,12 @@ func (r *Record) writeDefaults() error {
 }
 
 // dropCopies makes the document of a large plan as small as version 0.9.0 made it. It drops the user's text, and the
-// default of verify.witness, for which each version stores a second copy of the plan.
+// default of verify.witness, for which 0.9.0 stores a second copy of the plan.
 func (r *Record) dropCopies() {
 	r.storedPlan.given.Text = ""
 	if r.storedPlan.given.Supplement.ForbidsWitness {
 		r.storedPlan.text = withoutWitness(r.storedPlan.text)
 	}
-}
-
-func withoutWitness(text string) string {
-	if shorter, isFound := withoutFields(text, fieldsAfter040); isFound {
-		return shorter
-	}
-	return text
 }
 
 // restoreGivenPlan replaces the stored plan in the field Plan by the user's text.

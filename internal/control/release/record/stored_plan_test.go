@@ -98,11 +98,7 @@ func TestOnlyAnOrdinaryReleaseNeedsTrials(t *testing.T) {
 }
 
 func TestDefaultsLeaveRoomForALargePlan(t *testing.T) {
-	var versions strings.Builder
-	for i := range 1000 {
-		fmt.Fprintf(&versions, "    service-%04d: sha256-%064d\n", i, i)
-	}
-	text := planHead + "deploy:\n  command: x\n  versions:\n" + versions.String()
+	text := planHead + deploymentOf(1000)
 	p, err := plan.Parse(text)
 	if err != nil {
 		t.Fatal(err)
@@ -122,4 +118,31 @@ func TestDefaultsLeaveRoomForALargePlan(t *testing.T) {
 	if !rec.BeganWith(text) || rec.plan.Verify.AllowsWitness() || len(rec.plan.Steps()) != len(p.Steps()) {
 		t.Errorf("got the steps %v and %+v, want the plan that the release began with", rec.plan.Steps(), rec.plan.Verify)
 	}
+}
+
+// Version 0.9.0 cannot store the records that must not fit.
+func TestReleaseBeginsOnlyIfVersion090CanStoreItsAbort(t *testing.T) {
+	const trace = "traceURL: http://t/{traceId}\n"
+	for _, tt := range []struct {
+		fields   string
+		services int
+		fits     bool
+	}{{"", 1800, true}, {"", 2478, false}, {trace, 600, true}, {trace, 792, false}} {
+		text := planHead + tt.fields + deploymentOf(tt.services)
+		p, err := plan.Parse(text)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := Begun(p, text, "").CheckSize(); (err == nil) != tt.fits {
+			t.Errorf("%d services and %q: got %v, want it to fit: %t", tt.services, tt.fields, err, tt.fits)
+		}
+	}
+}
+
+func deploymentOf(services int) string {
+	var versions strings.Builder
+	for i := range services {
+		fmt.Fprintf(&versions, "    service-%04d: sha256-%064d\n", i, i)
+	}
+	return "deploy:\n  command: x\n  versions:\n" + versions.String()
 }

@@ -17,7 +17,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// train has the facts about single services that [Facts] lacks. Version 0.6.0 drops it when it rewrites a record.
+// train has the facts about single services that [Facts] lacks.
 type train struct {
 	origin `yaml:",inline"`
 
@@ -38,7 +38,7 @@ type train struct {
 // IsZero implements yaml.IsZeroer. The library's own test ignores origin, and would omit a train that has nothing else.
 func (t train) IsZero() bool { return reflect.ValueOf(t).IsZero() }
 
-// origin is set when a release begins, and cannot be observed again. A plan with versions keeps it in its envelope.
+// origin is set when a release begins, and cannot be observed again. Version 0.9.0 may store it in an [envelope].
 type origin struct {
 	// Joined lists the running services that the channel gets because the plan has a version for them.
 	Joined []string `yaml:"joined,flow,omitempty"`

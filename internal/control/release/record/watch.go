@@ -180,22 +180,6 @@ func (r *Record) hasFailedLoadTest() bool {
 	return r.WatchPhase() == response.FirstDrain && r.watch.HasRestoredFirstColor()
 }
 
-// questionsInLog returns the findings of the open question, and those that operators have accepted for the code
-// that is deployed now. Version 0.3.0 keeps them only there.
-func (r *Record) questionsInLog() (s monitor.State) {
-	for _, c := range r.Log {
-		switch {
-		case c.Status == Aborted:
-			s.EndAbort()
-		case c.Input == Ask:
-			s.Asked = strings.Split(c.Asked, "\n")
-		case c.Input == Continue:
-			s.Accept()
-		}
-	}
-	return s
-}
-
 // AddVerdict returns a change with the state of the response and the last answer of the gate health.
 func (r *Record) AddVerdict(c Change, watch monitor.State, health verdict.Answer) Change {
 	c.watch = &watch
