@@ -30,6 +30,5 @@ var (
 	textServiceReportsUnread = message.Declare("nacos.service-reports", "nacos: failed to read the agent reports of service %s: %w")
 	textCASRefused           = message.Declare("nacos.cas-refused", "a valid compare-and-set has failed: %w")
 	textCASUnknown           = message.Declare("nacos.cas-unknown", "cannot tell whether the server refuses an outdated compare-and-set: %w")
-	textWatchFailed          = message.Declare("nacos.watch", "nacos: failed to watch agent reports: %w")
 	textSlowWrite            = message.Declare("nacos.slow-write", "%w in time; check its database: %w")
 )
