@@ -3,7 +3,6 @@ package record
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"slices"
 
 	"go.yaml.in/yaml/v3"
