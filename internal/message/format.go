@@ -68,6 +68,8 @@ func formatArg(verb string, arg any) (m Message) {
 	switch arg := arg.(type) {
 	case Message:
 		m = arg
+	case Coded:
+		m = arg.Message
 	case error:
 		m = OfError(arg)
 	case coded:

@@ -24,7 +24,7 @@ func FaultyServices(v *cluster.View, s *State) []string {
 			}) > 0
 		}
 		for _, d := range s.Record.Facts.Differences {
-			isRefused = isRefused || d.Service == name && d.Refusal != "" && p.Step().Phase == plan.Ramping
+			isRefused = isRefused || d.Service == name && !d.Refusal.IsZero() && p.Step().Phase == plan.Ramping
 		}
 		return !hasBrokenPod && !isRefused
 	})

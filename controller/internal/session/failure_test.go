@@ -13,6 +13,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/plan"
 	"github.com/bluegreen-go/bluegreen/internal/control/preflight/difference"
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -40,7 +41,7 @@ func TestFailedStepNamesOnlyServicesWithAFaultOfTheirOwn(t *testing.T) {
 	} {
 		v := &cluster.View{Services: map[string]*cluster.Service{"order": {Colors: sdk.Both(&cluster.Deployment{Pods: []pods.Pod{c.pod}})}}}
 		s := &State{Record: &record.Record{}, Progress: &decision.Progress{Plan: p, State: record.State{Status: record.Failed, At: opening}}}
-		s.Record.Facts.Differences = []difference.Difference{{Service: "price", Refusal: c.refusal}}
+		s.Record.Facts.Differences = []difference.Difference{{Service: "price", Refusal: message.Text(c.refusal)}}
 		if got := FaultyServices(v, s); !slices.Equal(got, c.want) {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}

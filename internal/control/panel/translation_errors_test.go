@@ -21,7 +21,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/preflight/difference"
 	"github.com/bluegreen-go/bluegreen/internal/control/status"
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
-	"github.com/bluegreen-go/bluegreen/internal/message/phrase"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/test/memnet"
 	"github.com/bluegreen-go/bluegreen/internal/test/messagetest"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -143,10 +143,11 @@ func TestRefusedDifferencesAreTranslated(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		const called = "service cart still refers to pay; first release a version of cart without this reference"
+		called := message.Format{Code: "difference.still-called", English: "%s refers to %s; change %s"}.New("cart", "pay", "cart")
+		inGroup := message.Format{Code: "difference.in-group", English: "%s in group %s"}.New("paid", "points")
 		all := []difference.Difference{
-			{Service: "pay", Change: "removed", Kind: "service", Name: "pay", Refusal: called},
-			{Service: "order", Change: "changed", Kind: "subscription", Name: "paid in group points", Old: "A", New: "B", Refusal: called},
+			{Service: "pay", Change: "removed", Kind: "service", Name: message.Text("pay"), Refusal: called},
+			{Service: "order", Change: "changed", Kind: "subscription", Name: inGroup, Old: "A", New: message.Text("B"), Refusal: called},
 		}
 		page := e.renderChannel(&state.Channel{Doc: doc.Channel, Board: &status.Board{Status: &store.Status{Channel: doc.Channel, Differences: all}}}, "zh")
 		wantContains(t, page, "服务 cart 仍在引用 pay", "paid（消费组 points）")
@@ -157,7 +158,7 @@ func TestRefusedDifferencesAreTranslated(t *testing.T) {
 		if want := "colour blue cannot get traffic: " + difference.Join(all, "; "); refusal.String() != want {
 			t.Errorf("got %q, want %q", refusal, want)
 		}
-		wantNoEnglish(t, "refusal", loadChinese(t).Translate(phrase.InError(refusal)))
+		wantNoEnglish(t, "refusal", loadChinese(t).Translate(refusal))
 	})
 }
 

@@ -21,9 +21,8 @@ var (
 func findUnsafeDifferences(_ *Snapshot, c *Channel) []Finding {
 	var unsafe []message.Message
 	for _, d := range c.Differences {
-		if refusal := d.Refusal; refusal != "" {
-			d.Refusal = "" // the panel recognises both texts separately
-			unsafe = append(unsafe, textWithRefusal.New(d, refusal))
+		if !d.Refusal.IsZero() {
+			unsafe = append(unsafe, d.Message())
 		}
 	}
 	if len(unsafe) == 0 {
@@ -40,7 +39,7 @@ func findRemovedMethods(_ *Snapshot, c *Channel) (all []Finding) {
 	methods := map[use][]string{}
 	for _, d := range c.Differences {
 		if u := (use{d.Service, d.Callers}); d.Callers != "" {
-			if methods[u] = append(methods[u], d.Name); len(methods[u]) == 1 {
+			if methods[u] = append(methods[u], d.Name.String()); len(methods[u]) == 1 {
 				uses = append(uses, u)
 			}
 		}

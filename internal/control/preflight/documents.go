@@ -54,7 +54,7 @@ func findMissingIndex(s *Snapshot) []Finding {
 func findInvalidDocuments(s *Snapshot) (all []Finding) {
 	if s.IndexText != nil && *s.IndexText != "" {
 		if _, err := sdk.ParseIndexStrict(*s.IndexText); err != nil {
-			all = append(all, Finding{Subject: catalog.Index, Text: textf("%v", err)})
+			all = append(all, Finding{Subject: catalog.Index, Text: message.OfError(err)})
 		}
 	}
 	for _, d := range s.Documents {
@@ -64,7 +64,7 @@ func findInvalidDocuments(s *Snapshot) (all []Finding) {
 			continue
 		}
 		if _, err := sdk.ParseChannelStrict(d.Text); err != nil {
-			all = append(all, Finding{Subject: id, Text: textf("%v", err), Remedy: repair(d.Name)})
+			all = append(all, Finding{Subject: id, Text: message.OfError(err), Remedy: repair(d.Name)})
 		}
 		if ch, err := sdk.ParseChannel(d.Text); err == nil && ch.Name != d.Name {
 			all = append(all, Finding{Subject: id, Text: textf("the document contains the wrong channel name %q", ch.Name)})
@@ -88,7 +88,7 @@ func findUnfitRules(s *Snapshot, c *Channel) (all []Finding) {
 	ch, err := sdk.ReviewChannel(d.Text, s.Now)
 	for _, err := range []error{err, d.ListError} {
 		if ch != nil && err != nil { // without ch, the document is invalid
-			all = append(all, Finding{Subject: sdk.ChannelDataID(c.Name), Text: textf("%v", err), Remedy: textf("bluegreen gray set %s FILE", c.Name)})
+			all = append(all, Finding{Subject: sdk.ChannelDataID(c.Name), Text: message.OfError(err), Remedy: textf("bluegreen gray set %s FILE", c.Name)})
 		}
 	}
 	return all
@@ -111,7 +111,7 @@ func findEditedDocument(s *Snapshot, c *Channel) (all []Finding) {
 
 func findUnreadDocuments(s *Snapshot, c *Channel) (all []Finding) {
 	if d, _ := s.documentOf(c); d.HistoryError != nil {
-		all = append(all, Finding{Subject: catalog.History + c.Name, Text: textf("%v", d.HistoryError)})
+		all = append(all, Finding{Subject: catalog.History + c.Name, Text: message.OfError(d.HistoryError)})
 	}
 	if c.JavaRulesError != nil {
 		all = append(all, Finding{Subject: sdk.ChannelDataID(c.Name), Text: textf("the rules for Java were not checked: %v", c.JavaRulesError)})
@@ -191,5 +191,5 @@ func findOutdatedProxy(_ *Snapshot, c *Channel) []Finding {
 	if c.OutdatedProxy == nil {
 		return nil
 	}
-	return []Finding{{Text: textf("%v", c.OutdatedProxy), Remedy: message.Text(c.ProxyRemedy)}}
+	return []Finding{{Text: message.OfError(c.OutdatedProxy), Remedy: c.ProxyRemedy}}
 }

@@ -13,5 +13,4 @@ var (
 	textUnsafeDifferences   = message.Declare("setup.unsafe-differences", "colour %s cannot get traffic: %s")
 	textWholeBacklog        = message.Declare("setup.whole-backlog", "as soon as %s gets any traffic, it consumes the whole backlog of its consumer groups: at least %s")
 	textWithCode            = message.Declare("setup.with-code", "%s [%s]")
-	textWithRefusal         = message.Declare("setup.with-refusal", "%s: %s")
 )

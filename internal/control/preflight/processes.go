@@ -30,7 +30,7 @@ func findUnreadableReports(s *Snapshot) []Finding {
 	if s.Unreadable == nil {
 		return nil
 	}
-	return []Finding{{Subject: "agents", Text: textf("%v", s.Unreadable)}}
+	return []Finding{{Subject: "agents", Text: message.OfError(s.Unreadable)}}
 }
 
 // uncoloredNewCode returns the processes of the channel that have no colour, and may have the new code.

@@ -8,6 +8,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/plan"
 	"github.com/bluegreen-go/bluegreen/internal/control/preflight/coverage"
 	"github.com/bluegreen-go/bluegreen/internal/control/preflight/difference"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -40,7 +41,7 @@ type Snapshot struct {
 	IndexText *string
 	Documents []Document
 	// Lost describes the documents of which Nacos lacks the revision that processes follow, by ID.
-	Lost map[string]string
+	Lost map[string]message.Message
 
 	Reports    []sdk.Report
 	Unreadable error // why some or all reports are missing
@@ -101,7 +102,7 @@ type Channel struct {
 	JavaRulesError error
 	// OutdatedProxy says why the proxy does not follow the channel, and ProxyRemedy how to change that.
 	OutdatedProxy error
-	ProxyRemedy   string
+	ProxyRemedy   message.Message
 }
 
 func (c *Channel) subject() string { return "channel " + c.Name }

@@ -23,8 +23,8 @@ type ConfigPreview struct {
 	// OldContent and NewContent may contain secrets.
 	OldContent string `json:"-" yaml:"-"`
 	NewContent string `json:"-" yaml:"-"`
-	// Refusal says why the release cannot begin; "" if it can.
-	Refusal string `json:"refusal,omitempty"`
+	// Refusal says why the release cannot begin; zero if it can.
+	Refusal message.Message `json:"refusal,omitzero"`
 }
 
 // PreviewConfig returns a preview for each document of a plan. It needs [WithConfigFiles], and changes nothing.
@@ -59,9 +59,9 @@ func (r *Runner) previewConfig(ctx context.Context, rec *record.Record) (all []C
 		v.After = appconfig.Hash(v.NewContent)
 		v.addReaders(rec, ch, reports)
 		if slices.ContainsFunc(all, func(o ConfigPreview) bool { return o.Name == v.Name }) {
-			v.Refusal = "the plan lists it twice"
+			v.Refusal = obstacleConfigTwice.New()
 		}
-		if v.Refusal == "" && v.Before != v.After {
+		if v.Refusal.IsZero() && v.Before != v.After {
 			v.Refusal = r.store.Configs(p.Channel).FindObstacle(ctx, v.Name, v.OldContent)
 		}
 		all = append(all, v)
@@ -92,19 +92,19 @@ func (v *ConfigPreview) addReaders(rec *record.Record, ch *sdk.Channel, reports 
 			}
 		}
 	}
-	hint := ""
+	var hint message.Message
 	if len(namesakes) > 0 {
-		hint = "; processes read " + strings.Join(namesakes, ", ")
+		hint = obstacleConfigNamesakes.New(strings.Join(namesakes, ", "))
 	}
 	switch {
 	case v.OldContent == "":
-		v.Refusal = "it does not exist; check the namespace and the group, or create it in Nacos first" + hint
+		v.Refusal = obstacleConfigMissing.New(hint)
 	case v.Before == v.After:
 		return
 	case len(unreachable) > 0:
-		v.Refusal = "it is read by " + strings.Join(unreachable, ", ") + " without a reload; use a plan with deploy that restarts these services"
+		v.Refusal = obstacleConfigNoReload.New(strings.Join(unreachable, ", "))
 	case len(v.Reload) == 0 && rec.ParsedPlan().IsConfigOnly(): // new code may be the first reader
-		v.Refusal = "no process of channel " + ch.Name + " reads it through package bgconfig" + hint
+		v.Refusal = obstacleConfigNoReader.New(ch.Name, hint)
 	}
 }
 
@@ -124,7 +124,7 @@ func (r *Runner) prepareConfig(ctx context.Context, b *pendingRelease) error {
 	}
 	rec.Facts.Config, b.changedConfig = nil, nil
 	for _, v := range all {
-		if v.Refusal != "" {
+		if !v.Refusal.IsZero() {
 			return textDocumentRefused.NewError(v.Name, record.ErrIllegal, v.Refusal)
 		}
 		if v.Before != v.After {

@@ -62,7 +62,7 @@ func TestNoTrafficWhileRestartsAreQueued(t *testing.T) {
 					if color == sdk.Green {
 						_, err := w.newRunner().Abort(t.Context(), "checkout", "")
 						wantIllegalInputError(t, err, "the deployment of green has begun")
-						if p, err := w.newRunner().PreviewRollback(t.Context(), "checkout"); err != nil || p.Aborts || !strings.Contains(p.WhyNoAbort, "has begun") {
+						if p, err := w.newRunner().PreviewRollback(t.Context(), "checkout"); err != nil || p.Aborts || !strings.Contains(p.WhyNoAbort.String(), "has begun") {
 							t.Errorf("got %v, %+v; want a deployment, and its reason", err, p)
 						}
 					}

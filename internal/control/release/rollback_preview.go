@@ -16,7 +16,6 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/control/release/steps"
 	"github.com/bluegreen-go/bluegreen/internal/message"
-	"github.com/bluegreen-go/bluegreen/internal/message/phrase"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -25,7 +24,7 @@ type RollbackPreview struct {
 	// Aborts means that the rollback begins with an abort, which needs no deployment.
 	Aborts bool `json:"aborts"`
 	// WhyNoAbort says why users must wait for a deployment of the old code.
-	WhyNoAbort string `json:"whyNoAbort,omitempty"`
+	WhyNoAbort message.Message `json:"whyNoAbort,omitzero"`
 	// Lead is the colour that is withdrawn or deployed next.
 	Lead sdk.Color `json:"lead"`
 	// Actions describes the shifts of traffic and the deployments, in their order.
@@ -79,9 +78,7 @@ func (r *Runner) PreviewRollback(ctx context.Context, channel string) (*Rollback
 		reports, _ = r.store.ChannelReports(ctx, ch)
 	}
 	p := &RollbackPreview{Aborts: rec.State.Status == record.Aborting}
-	for _, doubt := range doubts {
-		p.warn(phrase.Problem(doubt))
-	}
+	p.warn(doubts...)
 	p.warn(describeLosses(rec, ch, reports)...)
 	if err := plan.CheckCredentials(rec.Plan); err != nil {
 		p.warn(message.OfError(err))

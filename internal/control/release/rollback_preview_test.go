@@ -45,7 +45,7 @@ func TestCheckDeployment(t *testing.T) {
 
 func TestPreviewNamesWhatCallersLose(t *testing.T) {
 	rec := &record.Record{Facts: record.Facts{Differences: []difference.Difference{
-		{Change: "added", Kind: "interface", Name: "shop.Coupons"}, {Change: "added", Kind: "method", Name: "shop.Orders.Cancel"}, {Change: "added", Kind: "job", Name: "sweep"},
+		{Change: "added", Kind: "interface", Name: message.Text("shop.Coupons")}, {Change: "added", Kind: "method", Name: message.Text("shop.Orders.Cancel")}, {Change: "added", Kind: "job", Name: message.Text("sweep")},
 	}}}
 	section, _ := json.Marshal(inventory.Inventory{References: []string{"shop.Coupons"}})
 	sections := map[string][]json.RawMessage{inventory.Section: {section}}

@@ -2,13 +2,12 @@ package release
 
 import (
 	"context"
-	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/control/status/timeline"
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 )
 
 // PreviewServices returns what a plan would do to each service. If the channel has an unfinished release, the plan
@@ -39,14 +38,14 @@ func checkChangesCode(rec *record.Record) error {
 }
 
 // findDrift describes how the channel differs from the record of a completed release. A controller compares them itself.
-func (r *Runner) findDrift(ctx context.Context, rec *record.Record, st *store.Status) []string {
+func (r *Runner) findDrift(ctx context.Context, rec *record.Record, st *store.Status) []message.Message {
 	if rec.State.Status != record.Completed || rec.ParsedPlan().Deploy.Controller != nil {
 		return nil
 	}
 	found := rec.Drift(st)
 	if slices.ContainsFunc(st.Processes, func(p store.Process) bool { return p.Revision > st.Channel.Revision }) {
 		if err := r.store.CheckLost(ctx, rec.Channel); err != nil {
-			found = append(found, err.Error())
+			found = append(found, message.OfError(err))
 		}
 	}
 	return found
@@ -58,11 +57,11 @@ func (r *Runner) refuseDrift(ctx context.Context, rec *record.Record, st *store.
 	if len(found) == 0 || r.store.IsForced() {
 		return nil
 	}
-	byPlan := "to choose the versions yourself, apply a new plan"
+	byPlan := obstacleApplyPlan.New()
 	if fields := rec.WayBack(); fields != "" {
-		byPlan += "; start from " + fields
+		byPlan = obstacleApplyPlanFrom.New(fields)
 	}
-	return textChannelDrifted.NewError(record.Rollback, record.ErrIllegal, rec.Channel, rec.Release(), strings.Join(found, "\n  "), byPlan, rec.Channel)
+	return textChannelDrifted.NewError(record.Rollback, record.ErrIllegal, rec.Channel, rec.Release(), message.JoinWith(store.IndentedLines, found...), byPlan, rec.Channel)
 }
 
 // maxComparedReleases limits the archived releases that the preview of a rollback reads.
@@ -70,7 +69,7 @@ const maxComparedReleases = 10
 
 // describeDoubtsAboutRollback names what a forced rollback of a completed release ignores, and the versions that it
 // installs although a release has taken them back. It leaves out what it cannot read.
-func (r *Runner) describeDoubtsAboutRollback(ctx context.Context, rec *record.Record) (lines []string) {
+func (r *Runner) describeDoubtsAboutRollback(ctx context.Context, rec *record.Record) (lines []message.Message) {
 	if rec.State.Status != record.Completed {
 		return nil
 	}
@@ -83,7 +82,7 @@ func (r *Runner) describeDoubtsAboutRollback(ctx context.Context, rec *record.Re
 	for _, service := range rec.KnownServices() {
 		c := rec.ChangeOf(service)
 		if release := record.TakenBackBy(history, service, c.From); c.IsChanged && release != "" {
-			lines = append(lines, fmt.Sprintf("the rollback installs %s %s, which release %s has taken back", service, c.From, release))
+			lines = append(lines, obstacleTakenBack.New(service, c.From, release))
 		}
 	}
 	return lines

@@ -78,7 +78,7 @@ func (d *decider) decide() Action {
 	case InAvoidance:
 		return m.next(d)
 	case InStop:
-		return d.stop(Unknown, message.Text(m.Reason))
+		return d.stop(Unknown, m.Reason)
 	}
 	return d.advance()
 }

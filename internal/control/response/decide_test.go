@@ -7,6 +7,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/plan"
 	"github.com/bluegreen-go/bluegreen/internal/control/verdict/finding"
 	"github.com/bluegreen-go/bluegreen/internal/control/verdict/stats"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -57,8 +58,8 @@ func TestPeopleAreToldOnce(t *testing.T) {
 		"lost runs in the load test":         {at(FirstDrain, 0, approaching, lostRuns), "store experiment.*blue gets 50%"},
 		"lost runs later":                    {at(Ramp, 10, lostRuns), "tell.*LostRuns:true"},
 		"lost runs stop the release":         {at(FirstDrain, 50, undraining(ClosedGate), lostRuns), "fail stop.*lock"},
-		"a stop in a pause":                  {at(LastWatch, 50, during(InStop{"why"}), while(Halted)), "stay stop"},
-		"a stop after a pause":               {at(LastWatch, 50, during(InStop{"why"})), "fail stop: why"},
+		"a stop in a pause":                  {at(LastWatch, 50, during(InStop{message.Text("why")}), while(Halted)), "stay stop"},
+		"a stop after a pause":               {at(LastWatch, 50, during(InStop{message.Text("why")})), "fail stop: why"},
 	}.check(t)
 }
 

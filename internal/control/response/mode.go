@@ -110,7 +110,7 @@ type InAvoidance struct {
 
 // InStop is the state of [Stopping]. Only the input of an operator ends it.
 type InStop struct {
-	Reason string // fails the release as soon as it is neither paused nor failed; never empty
+	Reason message.Message // fails the release as soon as it is neither paused nor failed; never empty
 }
 
 func (InApproach) mode() Mode   { return Approaching }

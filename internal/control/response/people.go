@@ -80,7 +80,7 @@ func (d *decider) convict(reason message.Message) Action {
 func (d *decider) stop(cause Cause, reason message.Message) Action {
 	e := Event{Kind: Stopped, Cause: cause, Reason: reason}
 	isStored := d.state.Mode() == Stopping
-	d.state.Current = InStop{reason.String()}
+	d.state.Current = InStop{reason}
 	d.state.Approach = Approach{}
 	switch {
 	case d.Moment != Halted:

@@ -116,7 +116,7 @@ func (r *Report) markdownWithoutPlan() string {
 	m.writeTable("Configuration", []string{"document", "hash before", "hash after", "reloaded by", "restarted", "at once at the end"}, r.configRows())
 	var differences, log, overrides, drains [][]string
 	for _, d := range r.Differences {
-		differences = append(differences, []string{d.Service, d.Change, d.Kind + " " + d.Name, d.Old, d.New})
+		differences = append(differences, []string{d.Service, d.Change, d.Kind + " " + d.Name.String(), d.Old, d.New.String()})
 	}
 	for _, e := range t.Events {
 		log = append(log, []string{formatTime(e.At), e.By.String(), outbound.RedactURLs(e.String())})

@@ -33,7 +33,7 @@ func (s *Store) Backup(ctx context.Context) (map[string]string, error) {
 		return nil, err
 	}
 	if len(lost) > 0 {
-		return nil, fmt.Errorf("%w: %s; %s", ErrRevisionLost, strings.Join(slices.Sorted(maps.Keys(lost)), ", "), LostRevisionAdvice)
+		return nil, fmt.Errorf("%w: %s; %s", ErrRevisionLost, strings.Join(slices.Sorted(maps.Keys(lost)), ", "), obstacleRestore.New())
 	}
 	for range documents.MaxAttempts {
 		before, err := s.Documents().Load(ctx, catalog.Index)

@@ -12,13 +12,10 @@ import (
 // ErrRevisionLost means that processes follow a newer revision of a document than the backend has.
 var ErrRevisionLost = message.Declare("backup.revision-lost", "processes follow a revision that Nacos has lost").NewError()
 
-// LostRevisionAdvice tells the operator how to resolve [ErrRevisionLost].
-const LostRevisionAdvice = "run bluegreen restore with the last backup; if there is no backup, run bluegreen repair CHANNEL to recover the rules from the running processes"
-
 // findLostDocuments describes the documents of which the backend lacks the revision that processes
 // follow, by ID. The reports must have been read before the call.
-func findLostDocuments(ctx context.Context, s *Store, reports []sdk.Report, isWanted func(id string) bool) (map[string]string, error) {
-	lost := map[string]string{}
+func findLostDocuments(ctx context.Context, s *Store, reports []sdk.Report, isWanted func(id string) bool) (map[string]message.Message, error) {
+	lost := map[string]message.Message{}
 	for id, revision := range recovery.CollectEvidence(reports).Revisions {
 		if !isWanted(id) {
 			continue
@@ -28,16 +25,16 @@ func findLostDocuments(ctx context.Context, s *Store, reports []sdk.Report, isWa
 			return nil, fmt.Errorf("%s: %w", id, err)
 		}
 		if stored := recovery.ParseRevision(text); text == "" {
-			lost[id] = fmt.Sprintf("processes follow revision %d, but the document is gone", revision)
+			lost[id] = obstacleLostDocument.New(revision)
 		} else if stored > 0 && stored < revision {
-			lost[id] = fmt.Sprintf("processes follow revision %d, but the document has revision %d", revision, stored)
+			lost[id] = obstacleLostRevision.New(revision, stored)
 		}
 	}
 	return lost, nil
 }
 
 // FindAllLostDocuments describes all lost documents by ID. The reports must have been read before the call.
-func FindAllLostDocuments(ctx context.Context, s *Store, reports []sdk.Report) (map[string]string, error) {
+func FindAllLostDocuments(ctx context.Context, s *Store, reports []sdk.Report) (map[string]message.Message, error) {
 	return findLostDocuments(ctx, s, reports, func(string) bool { return true })
 }
 
@@ -47,7 +44,7 @@ func (s *Store) CheckLost(ctx context.Context, channel string) error {
 	id := sdk.ChannelDataID(channel)
 	reports, _ := s.backend.Agents(ctx)
 	if lost, _ := findLostDocuments(ctx, s, reports, func(other string) bool { return other == id }); len(lost) > 0 {
-		return textLostRevision.NewError(ErrRevisionLost, lost[id], LostRevisionAdvice)
+		return textLostRevision.NewError(ErrRevisionLost, lost[id], obstacleRestore.New())
 	}
 	return nil
 }
@@ -59,5 +56,5 @@ func RefuseLostChannel(ctx context.Context, s *Store, channel string) error {
 	if recovery.CollectEvidence(reports).DocumentCopies[sdk.ChannelDataID(channel)] == "" {
 		return nil
 	}
-	return textChannelLost.NewError(channel, ErrRevisionLost, LostRevisionAdvice)
+	return textChannelLost.NewError(channel, ErrRevisionLost, obstacleRestore.New())
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/internal/control/fleet"
 	"github.com/bluegreen-go/bluegreen/internal/control/fleet/roster"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -35,7 +36,7 @@ type Certificate struct {
 	Finishing []fleet.Blocker `json:"finishing,omitempty"`
 	// Uncovered describes work that may still run on the hosts of the colour, because no process
 	// reports it.
-	Uncovered []string `json:"uncovered,omitempty"`
+	Uncovered []message.Message `json:"uncovered,omitempty"`
 	// Consuming lists the consumer groups that still had a consumer without the SDK on a host of the colour.
 	Consuming []string `json:"consuming,omitempty"`
 	// Dead lists the processes that were declared dead, each with the author of the declaration.

@@ -62,22 +62,22 @@ func (c Configs) Replace(ctx context.Context, name appconfig.Name, documentType,
 	return nil
 }
 
-// FindObstacle returns why Nacos would not replace a document with this content, or "". It changes nothing.
+// FindObstacle returns why Nacos would not replace a document with this content, or zero. It changes nothing.
 // It warns if it cannot check.
-func (c Configs) FindObstacle(ctx context.Context, name appconfig.Name, content string) string {
+func (c Configs) FindObstacle(ctx context.Context, name appconfig.Name, content string) message.Message {
 	group, _, _ := c.group(name, copyType) // the read of the content has returned this error
 	inspector, ok := group.(appconfig.Inspector)
 	if !ok {
-		return ""
+		return message.Message{}
 	}
 	obstacle, err := inspector.FindObstacle(ctx, name.DataID, content)
 	if obstacle != nil {
-		return obstacle.Error()
+		return message.OfError(obstacle)
 	}
 	if err != nil && ctx.Err() == nil {
 		c.storage.settings.Warn(c.channel, textHTTPPortUnread.New(name, err))
 	}
-	return ""
+	return message.Message{}
 }
 
 // Rehearse returns an error unless Nacos replaces a document with the content that it has.

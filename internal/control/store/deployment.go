@@ -2,7 +2,6 @@ package store
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"time"
 
@@ -68,7 +67,7 @@ func (s *Store) WaitDeployed(ctx context.Context, channel string, color sdk.Colo
 		return op.Doc, err
 	}
 	for _, text := range w.warnings {
-		op.Warn(message.Text(text))
+		op.Warn(text)
 	}
 	return op.Doc, nil
 }
@@ -80,7 +79,7 @@ type deploymentWait struct {
 	color     sdk.Color
 	cert      *Certificate // may be nil
 	stability stability
-	warnings  []string // of the last check
+	warnings  []message.Message // of the last check
 	// hasReturnedEarly means that a check has seen a process which the deployment had not stopped yet.
 	hasReturnedEarly bool
 }
@@ -165,8 +164,7 @@ func (w *deploymentWait) describeShortage(service string, count, proxies int) me
 		if !w.stability.isScaledIn(count, drained) {
 			return msgFewerThanCertified.New(count, drained)
 		}
-		w.warnings = append(w.warnings, fmt.Sprintf("%s/%s continues with %d of its %d processes, because no further one has started for %s; to require a number, set replicas",
-			service, w.color, count, drained, scaleInDelay))
+		w.warnings = append(w.warnings, warnFewerProcesses.New(service+"/"+w.color.String(), count, drained, scaleInDelay))
 	}
 	return message.Message{}
 }

@@ -27,7 +27,7 @@ func (d *drain) warnOfCutWork() {
 	})
 	for _, worker := range slices.Sorted(maps.Keys(byWorker)) {
 		cut := byWorker[worker]
-		d.op.Warn(textCutWork.New(worker, message.Color(d.color), cut.After.Round(time.Second), cut.Items, cutwork.Remedy))
+		d.op.Warn(textCutWork.New(worker, message.Color(d.color), cut.After.Round(time.Second), cut.Items, warnCutWork.New()))
 	}
 }
 

@@ -2,7 +2,6 @@ package store
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -10,6 +9,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/fleet"
 	"github.com/bluegreen-go/bluegreen/internal/control/fleet/roster"
 	"github.com/bluegreen-go/bluegreen/internal/control/preflight/difference"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/process/background"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -22,13 +22,13 @@ const (
 
 // uncoveredWork is the work on the hosts of a colour that no drain stops.
 type uncoveredWork struct {
-	descriptions   []string
+	descriptions   []message.Message
 	consumerGroups []string // those with a consumer that is known to run
 }
 
 // findUncoveredWork returns the work on the hosts of the colour that no process reports.
 func findUncoveredWork(ctx context.Context, op *operation, color sdk.Color) uncoveredWork {
-	var all []string
+	var all []message.Message
 	sockets := map[string]background.Sockets{}
 	hosts, own := map[string]bool{}, fleet.MatchColor(op.Doc.Channel, color)
 	for host := range op.RegisteredHosts.Of(color) {
@@ -40,18 +40,18 @@ func findUncoveredWork(ctx context.Context, op *operation, color sdk.Color) unco
 			case !own(id):
 			case m.Role != fleet.RoleSDK:
 				hosts[id.Host] = hosts[id.Host] || m.Role == fleet.RoleInstance // a guard runs on another host than its instances
-				all = append(all, "requests, consumers and jobs inside the external instances of "+id.Service)
+				all = append(all, warnExternalWork.New(id.Service))
 			default:
 				hosts[id.Host], hosts[m.Report.Address] = true, true
 				sockets[id.Service] = addSockets(sockets[id.Service], &m.Report)
 				if libraries := difference.UnwatchedLibraries(&m.Report); len(libraries) > 0 {
-					all = append(all, fmt.Sprintf("any work that %s starts with %s, because it reports no worker", id.Service, strings.Join(libraries, ", ")))
+					all = append(all, warnNoWorker.New(id.Service, strings.Join(libraries, ", ")))
 				}
 			}
 		}
 	})
 	all = append(all, describeSockets(sockets, op.Doc.IsWithdrawn(color))...)
-	slices.Sort(all)
+	slices.SortFunc(all, func(a, b message.Message) int { return strings.Compare(a.String(), b.String()) })
 	consumers, groups := describeConsumersWithoutSDK(ctx, op, hosts)
 	return uncoveredWork{append(slices.Compact(all), consumers...), groups}
 }
@@ -65,14 +65,14 @@ func addSockets(sum background.Sockets, report *sdk.Report) background.Sockets {
 }
 
 // describeSockets names the WebSockets of each service whose handler has returned. No drain waits for them.
-func describeSockets(byService map[string]background.Sockets, isWithdrawn bool) (all []string) {
-	end := "they stay on this colour until their process restarts"
+func describeSockets(byService map[string]background.Sockets, isWithdrawn bool) (all []message.Message) {
+	end := warnWebSocketsStay.New()
 	if isWithdrawn {
-		end = fmt.Sprintf("their process closes them %v after the drain has begun", background.Grace)
+		end = warnWebSocketsClose.New(background.Grace)
 	}
 	for service, s := range byService {
 		if paths := slices.Compact(slices.Sorted(slices.Values(s.Paths))); s.Count > 0 {
-			all = append(all, fmt.Sprintf("WebSockets of %s whose handler has returned (%d, at %q); %s", service, s.Count, paths[:min(len(paths), maxListedPaths)], end))
+			all = append(all, warnWebSockets.New(service, s.Count, paths[:min(len(paths), maxListedPaths)], end))
 		}
 	}
 	return all
@@ -80,22 +80,22 @@ func describeSockets(byService map[string]background.Sockets, isWithdrawn bool) 
 
 // describeConsumersWithoutSDK describes the consumers without the SDK on the hosts, and says if some may be
 // unknown. It also returns their groups.
-func describeConsumersWithoutSDK(ctx context.Context, op *operation, hosts map[string]bool) (all, groups []string) {
+func describeConsumersWithoutSDK(ctx context.Context, op *operation, hosts map[string]bool) (all []message.Message, groups []string) {
 	if op.Settings.ListConsumersWithoutSDK == nil {
-		return []string{"message consumers without the SDK (no broker is configured, so they cannot be listed)"}, nil
+		return []message.Message{warnNoBroker.New()}, nil
 	}
 	listCtx, cancel := context.WithTimeout(ctx, listConsumersTimeout)
 	defer cancel()
 	idsByGroup, err := op.Settings.ListConsumersWithoutSDK(listCtx)
 	consumers := fleet.ConsumersOnHosts(idsByGroup, hosts)
 	for _, c := range consumers {
-		all = append(all, fmt.Sprintf("consumer %s of group %s has no SDK and still consumes on a host of the colour", c.ID, c.Group))
+		all = append(all, warnForeignConsumer.New(c.ID, c.Group))
 	}
 	if more := len(all) - maxListedConsumers; more > 0 {
-		all = append(all[:maxListedConsumers], fmt.Sprintf("%d more consumers without the SDK", more))
+		all = append(all[:maxListedConsumers], warnMoreConsumers.New(more))
 	}
 	if err != nil {
-		all = append(all, "message consumers without the SDK, because the brokers could not be queried: "+strings.ReplaceAll(err.Error(), "\n", "; "))
+		all = append(all, warnBrokersUnread.New(message.OfError(err).Abridge(strings.ReplaceAll(err.Error(), "\n", "; "))))
 	}
 	for _, text := range all {
 		if ctx.Err() == nil { // an interrupted drain has no certificate

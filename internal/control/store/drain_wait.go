@@ -73,14 +73,14 @@ func (s *Store) WaitDrained(ctx context.Context, channel string, color sdk.Color
 }
 
 // DescribeStage describes the stage of a colour in words.
-func DescribeStage(doc Doc, color sdk.Color) string {
+func DescribeStage(doc Doc, color sdk.Color) message.Message {
 	switch stage := doc.StageOf(color); {
 	case !doc.IsActive():
-		return "not part of an active release"
+		return obstacleNotInRelease.New()
 	case stage == sdk.Out:
-		return "at stage out, but has no drain certificate"
+		return obstacleUncertified.New()
 	default:
-		return stage.String()
+		return message.Text(stage.String())
 	}
 }
 

@@ -45,8 +45,10 @@ func (e *WaitError) Error() string { return e.Message().String() }
 var (
 	textWaited    = message.Declare("wait.failed", "channel %s: waited %s for %s at revision %d")
 	textWithCause = message.Declare("wait.with-cause", "%s (%s)")
-	textWithLine  = message.Declare("wait.with-line", "%s\n  %s")
 )
+
+// IndentedLines joins messages as the items of a list; see [message.JoinWith].
+var IndentedLines = message.Declare("wait.with-line", "%s\n  %s")
 
 // Message returns the text of the error in the form that the panel translates.
 func (e *WaitError) Message() message.Message {
@@ -57,7 +59,7 @@ func (e *WaitError) Message() message.Message {
 	if len(e.Holds) == 0 {
 		return text
 	}
-	return textWithLine.New(text, message.JoinWith(textWithLine, fleet.DescribeEach(e.Holds, maxBlockersInText)...))
+	return IndentedLines.New(text, message.JoinWith(IndentedLines, fleet.DescribeEach(e.Holds, maxBlockersInText)...))
 }
 
 // Unwrap returns the reason why the wait ended, or nil if it exceeded its limit.
@@ -68,7 +70,7 @@ func (e *WaitError) Unwrap() error { return e.Cause }
 type NotDrainedError struct {
 	Channel string
 	Color   sdk.Color
-	State   string // the stage of the colour, or that it is out without a certificate
+	State   message.Message // the stage of the colour, or that it is out without a certificate
 	After   time.Duration
 	Holds   []fleet.Blocker
 }

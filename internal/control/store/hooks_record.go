@@ -72,15 +72,10 @@ func (s hookRunner) awaitHookOfOtherProcess(ctx context.Context, p Published) {
 			return
 		}
 		if time.Since(began) >= min(otherProcessHookTimeout, s.Settings.Timeout) || !pause.For(ctx, s.Settings.PollInterval) {
-			s.Settings.Warn(p.Channel, message.Join(message.OfError(err), message.Text(OutdatedProxyAdvice(p.Channel))))
+			s.Settings.Warn(p.Channel, message.Join(message.OfError(err), warnProxy.New(p.Channel)))
 			return
 		}
 	}
-}
-
-// OutdatedProxyAdvice says what to do about [ErrProxyOutdated].
-func OutdatedProxyAdvice(channel string) string {
-	return "run bluegreen hook " + channel + " --on-publish COMMAND, or --forget if there is no proxy any more"
 }
 
 // Check returns an error that wraps [ErrProxyOutdated] if a hook has run for the channel before, but none

@@ -142,7 +142,7 @@ func readChannel(ctx context.Context, s *Store, doc Doc, all *preflight.Snapshot
 	}
 	c.WrongJavaRules, c.JavaRulesError = s.WrongJavaRules(ctx, doc.Channel)
 	if err := s.Hooks().Check(ctx, doc.Channel); errors.Is(err, ErrProxyOutdated) {
-		c.OutdatedProxy, c.ProxyRemedy = err, OutdatedProxyAdvice(doc.Name)
+		c.OutdatedProxy, c.ProxyRemedy = err, warnProxy.New(doc.Name)
 	}
 	for _, color := range sdk.Colors {
 		cert, err := CheckCertificate(ctx, s, doc, color, reports)

@@ -20,7 +20,7 @@ func AwaitInterfaces(ctx context.Context, op *operation, color sdk.Color) (hasWa
 	if op.Doc.Release.Stable == color || op.Settings.Force {
 		return false
 	}
-	isMissing := func(d difference.Difference) bool { return d.Kind == "interface" && d.Refusal != "" }
+	isMissing := func(d difference.Difference) bool { return d.Kind == "interface" && !d.Refusal.IsZero() }
 	for began := time.Now(); slices.ContainsFunc(op.Settings.Differences(op.CompareColors(op.Doc.Channel), color), isMissing); hasWaited = true {
 		if time.Since(began) >= exportTimeout || !pause.For(ctx, op.Settings.PollInterval) {
 			break

@@ -8,6 +8,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/internal/control/fleet"
 	"github.com/bluegreen-go/bluegreen/internal/control/preflight"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -47,13 +48,13 @@ func ReadFactsForBeginning(ctx context.Context, s *Store, ch *sdk.Channel, repor
 
 // findLostChannel describes the document of the channel if processes follow a newer one. It reads the document
 // again, because the reports may be newer than ch.
-func findLostChannel(ctx context.Context, s *Store, ch *sdk.Channel, reports []sdk.Report) map[string]string {
+func findLostChannel(ctx context.Context, s *Store, ch *sdk.Channel, reports []sdk.Report) map[string]message.Message {
 	ahead := slices.DeleteFunc(slices.Clone(reports), func(r sdk.Report) bool {
 		followed, _ := r.Of(ch.Name)
 		return followed.Revision <= ch.Revision
 	})
 	lost, _ := FindAllLostDocuments(ctx, s, ahead) // the next publish reports an unreadable backend
-	maps.DeleteFunc(lost, func(id, _ string) bool { return id != sdk.ChannelDataID(ch.Name) })
+	maps.DeleteFunc(lost, func(id string, _ message.Message) bool { return id != sdk.ChannelDataID(ch.Name) })
 	return lost
 }
 

@@ -3,7 +3,7 @@ package store
 import (
 	"context"
 	"errors"
-	"slices"
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -55,7 +55,7 @@ func TestCertificateListsUncoveredWork(t *testing.T) {
 					t.Errorf("got the remaining work %q, want %q", got, tt.wantWork)
 				}
 				for i, want := range tt.want {
-					if !strings.Contains(c.Uncovered[i], want) {
+					if !strings.Contains(c.Uncovered[i].String(), want) {
 						t.Errorf("got %q, want %q in it", c.Uncovered[i], want)
 					}
 				}
@@ -71,7 +71,7 @@ func TestCertificateNamesLibrariesWithoutAWorker(t *testing.T) {
 			client.AddPart(inventory.LibrariesSection, sdk.SectionFunc(func() any { return inventory.Libraries{Queues: []string{"asynq"}} }))
 		}
 		c, err := w.store.Close(w.ctx, "checkout", sdk.Blue)
-		if want := "any work that order starts with asynq, because it reports no worker"; err != nil || !c.Drained || !slices.Contains(c.Uncovered, want) {
+		if want := "any work that order starts with asynq, because it reports no worker"; err != nil || !c.Drained || !strings.Contains(fmt.Sprint(c.Uncovered), want) {
 			t.Errorf("got %+v, %v, want a valid certificate with %q", c, err, want)
 		}
 	})

@@ -29,7 +29,7 @@ func NewPreviews(ctx context.Context, releases *release.Runner, p *plan.Plan) (a
 
 // Write writes the preview as text.
 func (p *Preview) Write(out io.Writer) {
-	if p.Before == p.After && p.Refusal == "" {
+	if p.Before == p.After && p.Refusal.IsZero() {
 		fmt.Fprintf(out, "document %s already has this content\n\n", p.Name)
 		return
 	}
@@ -50,6 +50,6 @@ func (p *Preview) Write(out io.Writer) {
 	line("reloaded by", p.Reload...)
 	line("restarted", p.Restart...)
 	line("at once at the end", append([]string{"all readers without bgconfig"}, p.AtEnd...)...)
-	line("apply refuses it", p.Refusal)
+	line("apply refuses it", p.Refusal.String())
 	fmt.Fprintln(out)
 }

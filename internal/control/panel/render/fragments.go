@@ -9,6 +9,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/panel/state"
 	"github.com/bluegreen-go/bluegreen/internal/control/preflight/difference"
 	"github.com/bluegreen-go/bluegreen/internal/control/status/timeline"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 )
 
 // The pages with live updates.
@@ -96,7 +97,7 @@ func configDifferences(c *state.Channel) (all []difference.Difference) {
 	for _, d := range c.Release.Facts.Config {
 		if d.After != "" {
 			readers := strings.Join(slices.Concat(d.Reload, d.Restart), ", ")
-			all = append(all, difference.Difference{Service: readers, Change: "changed", Kind: "config", Name: d.String(), Old: d.Before, New: d.After})
+			all = append(all, difference.Difference{Service: readers, Change: "changed", Kind: "config", Name: message.Text(d.String()), Old: d.Before, New: message.Text(d.After)})
 		}
 	}
 	return all

@@ -52,8 +52,11 @@ func reportsOfBothColors(now, old inventory.Inventory, more ...sdk.Report) []sdk
 func describeDifferences(list []Difference) string {
 	var lines []string
 	for _, d := range list {
-		line := d.Change + " " + d.Kind + " " + d.Name
-		if d.Refusal != "" {
+		line := d.Change + " " + d.Kind + " " + d.Name.String()
+		if !d.Refusal.IsZero() {
+			if parts := d.Message().Args(); parts[0].Code() == "" || parts[1].Code() == "" {
+				line += " without a code"
+			}
 			line += " (refused)"
 		}
 		lines = append(lines, line)

@@ -1,7 +1,6 @@
 package difference
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
@@ -12,7 +11,7 @@ import (
 // which the code of a colour still refers. That code may have been written for a service that has left the release.
 func (c *Comparison) Dropped(color sdk.Color, offered []Difference) (all []Difference) {
 	for _, d := range offered {
-		name, method := d.Name, ""
+		name, method := d.Name.String(), ""
 		if i := strings.LastIndexByte(name, '.'); d.Kind == "method" && i >= 0 {
 			name, method = name[:i], name[i+1:]
 		}
@@ -23,9 +22,9 @@ func (c *Comparison) Dropped(color sdk.Color, offered []Difference) (all []Diffe
 		}
 		d.Change = changeRemoved
 		if method == "" {
-			d.Refusal = fmt.Sprintf("only the replaced release had it, and the new code of %s refers to it; take %[1]s out of the release too, or keep %s in it", callers, d.Service)
+			d.Refusal = textDropped.New(callers, callers, d.Service)
 		} else { // reports do not say which methods a caller uses
-			d.New = "only the replaced release had it; " + callers + " may call it"
+			d.New = textDroppedMethod.New(callers)
 		}
 		all = append(all, d)
 	}

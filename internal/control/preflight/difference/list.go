@@ -8,6 +8,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/report/inventory"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -19,32 +20,47 @@ type Difference struct {
 	// for a topic that does not exist.
 	Change string `yaml:"change" json:"change"`
 	// Kind is service, interface, method, group, subscription, topic or job.
-	Kind string `yaml:"kind" json:"kind"`
-	Name string `yaml:"name" json:"name"`
+	Kind string          `yaml:"kind" json:"kind"`
+	Name message.Message `yaml:"name" json:"name"`
 	// Old and New are the selectors of a subscription, or the schedules of a job.
-	Old string `yaml:"old,omitempty" json:"old,omitempty"`
-	New string `yaml:"new,omitempty" json:"new,omitempty"`
+	Old string          `yaml:"old,omitempty" json:"old,omitempty"`
+	New message.Message `yaml:"new,omitempty" json:"new,omitzero"`
 	// Callers names the services that refer to the interface of a removed method, and so may call it.
 	Callers string `yaml:"callers,omitempty" json:"callers,omitempty"`
-	// Refusal says why the new code cannot get traffic safely, and what to do; "" if it can.
-	Refusal string `yaml:"refusal,omitempty" json:"refusal,omitempty"`
+	// Refusal says why the new code cannot get traffic safely, and what to do; zero if it can.
+	Refusal message.Message `yaml:"refusal,omitempty" json:"refusal,omitzero"`
 }
 
-// String returns the difference on one line.
-func (d Difference) String() string {
-	text := fmt.Sprintf("%s: %s %s %s", d.Service, d.Change, d.Kind, d.Name)
-	switch {
-	case d.Change == "unknown":
-		text = fmt.Sprintf("%s: cannot compare %s %s: one colour does not report the message selector", d.Service, d.Kind, d.Name)
-	case d.Old != "" && d.New != "":
-		text += fmt.Sprintf(" from (%s) to (%s)", d.Old, d.New)
-	case d.Old+d.New != "":
-		text += " (" + d.Old + d.New + ")"
+// String returns the English text of [Difference.Message].
+func (d Difference) String() string { return d.Message().String() }
+
+// Message returns the difference on one line.
+func (d Difference) Message() message.Message {
+	if d.Refusal.IsZero() {
+		return d.describeChange()
 	}
-	if d.Refusal != "" {
-		text += ": " + d.Refusal
+	return textWithRefusal.New(d.describeChange(), d.Refusal)
+}
+
+func (d Difference) describeChange() message.Message {
+	name := d.Name
+	switch value, topicAndGroup := d.Old+d.New.String(), d.Name.Args(); {
+	case d.Change == changeUnknown:
+		return message.Text(fmt.Sprintf("%s: cannot compare %s %s: one colour does not report the message selector", d.Service, d.Kind, name))
+	case value == "":
+	case d.Old != "" && !d.New.IsZero() && d.Kind == "subscription":
+		return textChangedSubscription.New(d.Service, name, d.Old, d.New)
+	case d.Old != "" && !d.New.IsZero():
+		name = message.Text(fmt.Sprintf("%s from (%s) to (%s)", name, d.Old, d.New))
+	case len(topicAndGroup) == 2:
+		name = textSelector.New(topicAndGroup[0], topicAndGroup[1], value)
+	default:
+		name = message.Text(fmt.Sprintf("%s (%s)", name, value))
 	}
-	return text
+	if text, isKnown := changeTexts[[2]string{d.Change, d.Kind}]; isKnown {
+		return text.New(d.Service, name)
+	}
+	return message.Text(fmt.Sprintf("%s: %s %s %s", d.Service, d.Change, d.Kind, name))
 }
 
 // Join returns the texts of the differences with sep between them.
@@ -83,7 +99,7 @@ func addedOrRemoved(isNew bool) string {
 func (c *Comparison) diffServices(color sdk.Color) (all []Difference) {
 	for _, name := range c.channel.Services {
 		if isNew := c.inventories.Of(color).services[name]; !c.absentServices[name] && isNew != c.inventories.Of(color.Other()).services[name] {
-			d := Difference{Service: name, Change: addedOrRemoved(isNew), Kind: "service", Name: name}
+			d := Difference{Service: name, Change: addedOrRemoved(isNew), Kind: "service", Name: message.Text(name)}
 			if !isNew {
 				d.Refusal = c.refusalIfStillCalled(name, color)
 			}
@@ -96,10 +112,10 @@ func (c *Comparison) diffServices(color sdk.Color) (all []Difference) {
 func (c *Comparison) diffInterfaces(color sdk.Color) (all []Difference) {
 	now, old := c.inventories.Of(color).interfaces, c.inventories.Of(color.Other()).interfaces
 	for _, name := range c.exclusiveInterfaces(color) {
-		all = append(all, Difference{Service: now[name].service, Change: changeAdded, Kind: "interface", Name: name})
+		all = append(all, Difference{Service: now[name].service, Change: changeAdded, Kind: "interface", Name: message.Text(name)})
 	}
 	for _, name := range c.exclusiveInterfaces(color.Other()) {
-		all = append(all, Difference{Service: old[name].service, Change: changeRemoved, Kind: "interface", Name: name, Refusal: c.refusalIfStillCalled(name, color)})
+		all = append(all, Difference{Service: old[name].service, Change: changeRemoved, Kind: "interface", Name: message.Text(name), Refusal: c.refusalIfStillCalled(name, color)})
 	}
 	for _, name := range unionOfKeys(now, old) {
 		is, was := now[name], old[name]
@@ -108,7 +124,7 @@ func (c *Comparison) diffInterfaces(color sdk.Color) (all []Difference) {
 		}
 		for _, method := range withoutAliases(union(is.methods, was.methods)) {
 			if isNew := slices.Contains(is.methods, method); isNew != slices.Contains(was.methods, method) {
-				d := Difference{Service: is.service, Change: addedOrRemoved(isNew), Kind: "method", Name: name + "." + method}
+				d := Difference{Service: is.service, Change: addedOrRemoved(isNew), Kind: "method", Name: message.Text(name + "." + method)}
 				if !isNew {
 					d.Callers = strings.Join(union(c.callersOfColor(name, color), c.OutsideCallers(d)), ", ")
 				}
@@ -130,13 +146,13 @@ func withoutAliases(methods []string) []string {
 
 // refusalIfStillCalled returns a refusal if a process that stays refers to an interface or a service that the
 // colour does not have. Its calls would go to the other colour, which could then never be drained.
-func (c *Comparison) refusalIfStillCalled(name string, color sdk.Color) string {
+func (c *Comparison) refusalIfStillCalled(name string, color sdk.Color) message.Message {
 	for _, id := range c.callers[name] {
 		if !c.belongsToChannel(id) || id.Color == color {
-			return fmt.Sprintf("service %s still refers to %s; first release a version of %[1]s without this reference", id.Service, name)
+			return textStillCalled.New(id.Service, name, id.Service)
 		}
 	}
-	return ""
+	return message.Message{}
 }
 
 func (c *Comparison) diffGroups(color sdk.Color) (all []Difference) {
@@ -151,7 +167,7 @@ func (c *Comparison) diffGroups(color sdk.Color) (all []Difference) {
 		if isOld {
 			is = was
 		}
-		all = append(all, Difference{Service: is.service, Change: addedOrRemoved(isNew), Kind: "group", Name: strings.TrimPrefix(name, is.service+"/")})
+		all = append(all, Difference{Service: is.service, Change: addedOrRemoved(isNew), Kind: "group", Name: message.Text(strings.TrimPrefix(name, is.service+"/"))})
 	}
 	return all
 }
@@ -162,7 +178,7 @@ func (c *Comparison) diffSubscriptions(group string, now, old consumerGroup) (al
 	for _, topic := range unionOfKeys(now.Topics, old.Topics) {
 		is, isNew := now.Topics[topic]
 		was, isOld := old.Topics[topic]
-		d := Difference{Service: now.service, Change: changeModified, Kind: "subscription", Name: topic + " in group " + group, Old: string(was.Selector), New: string(is.Selector)}
+		d := Difference{Service: now.service, Change: changeModified, Kind: "subscription", Name: textInGroup.New(topic, group), Old: string(was.Selector), New: message.Text(string(is.Selector))}
 		switch {
 		case !isNew || !isOld:
 			d.Change = addedOrRemoved(isNew)
@@ -172,7 +188,7 @@ func (c *Comparison) diffSubscriptions(group string, now, old consumerGroup) (al
 			d.Change = changeUnknown
 		}
 		if d.Change != changeRemoved && d.Change != changeUnknown && !now.IsBroadcast && !eitherHasColoredGroups(is, was) {
-			d.Refusal = fmt.Sprintf("both colours share this consumer group, so messages would be lost; run \"bluegreen mq prepare %s\" and \"bluegreen mq commit %[1]s\", or use a new consumer group for the new messages", c.channel.Name)
+			d.Refusal = textSharedGroup.New(c.channel.Name, c.channel.Name)
 		}
 		all = append(all, d)
 	}
@@ -185,24 +201,24 @@ func (c *Comparison) diffJobs(color sdk.Color) (all []Difference) {
 	now, old := c.inventories.Of(color).jobs, c.inventories.Of(color.Other()).jobs
 	for j, is := range now {
 		if was, isOld := old[j]; !isOld {
-			all = append(all, Difference{Service: j.service, Change: changeAdded, Kind: "job", Name: j.name, New: is})
+			all = append(all, Difference{Service: j.service, Change: changeAdded, Kind: "job", Name: message.Text(j.name), New: message.Text(is)})
 		} else if is != was && is != "" && was != "" {
-			all = append(all, Difference{Service: j.service, Change: changeModified, Kind: "job", Name: j.name, Old: was, New: is})
+			all = append(all, Difference{Service: j.service, Change: changeModified, Kind: "job", Name: message.Text(j.name), Old: was, New: message.Text(is)})
 		}
 	}
 	for j, was := range old {
 		if _, isNew := now[j]; !isNew {
-			all = append(all, Difference{Service: j.service, Change: changeRemoved, Kind: "job", Name: j.name, Old: was})
+			all = append(all, Difference{Service: j.service, Change: changeRemoved, Kind: "job", Name: message.Text(j.name), Old: was})
 		}
 	}
-	slices.SortFunc(all, func(a, b Difference) int { return cmp.Compare(a.Name, b.Name) })
+	slices.SortFunc(all, func(a, b Difference) int { return cmp.Compare(a.Name.String(), b.Name.String()) })
 	return all
 }
 
 // OutsideCallers returns the services outside the channel that refer to the service, the interface or
 // the interface of the method that a difference names. The result is sorted.
 func (c *Comparison) OutsideCallers(d Difference) (services []string) {
-	name := d.Name
+	name := d.Name.String()
 	if d.Kind == "method" {
 		name = name[:max(0, strings.LastIndexByte(name, '.'))]
 	}

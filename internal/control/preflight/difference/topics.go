@@ -44,10 +44,10 @@ func (c *Comparison) diffMissingTopics(color sdk.Color) (all []Difference) {
 	for group, g := range now {
 		for topic, s := range g.Topics {
 			if s.IsMissing && !old[group].Topics[topic].IsMissing {
-				all = append(all, Difference{Service: g.service, Change: changeMissing, Kind: "topic", Name: topic + " in group " + group})
+				all = append(all, Difference{Service: g.service, Change: changeMissing, Kind: "topic", Name: textInGroup.New(topic, group)})
 			}
 		}
 	}
-	slices.SortFunc(all, func(a, b Difference) int { return cmp.Compare(a.Name, b.Name) })
+	slices.SortFunc(all, func(a, b Difference) int { return cmp.Compare(a.Name.String(), b.Name.String()) })
 	return all
 }

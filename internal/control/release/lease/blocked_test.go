@@ -52,6 +52,15 @@ func TestOtherProcessesReadWhatTheRunnerWaitsFor(t *testing.T) {
 		if got := strings.Join(read(0, 7).Lines(), "; "); got != "gate up: no answer: http://gate/…" {
 			t.Errorf("got %q, want only the gate, without secrets", got)
 		}
+		pods, delay := fleet.MsgWarmingUp.New("2s", "8s"), fleet.MsgWarmingUp.New("3s", "7s")
+		l.RecordPlatformWait(pods)
+		l.RecordEvent(store.Settling{What: delay, For: time.Hour})
+		if got := read(2*HeartbeatInterval, 7).Platform; got != pods {
+			t.Errorf("got %#v, want the wait for the platform with its code", got)
+		}
+		if d, err := Load(t.Context(), s, "checkout"); err != nil || d.Runners[0].Wait != delay {
+			t.Errorf("got %+v, %v, want the delay with its code", d, err)
+		}
 		if l.ClearWaits(); len(read(0, 7).Lines()) > 0 {
 			t.Error("got a wait after its task has ended")
 		}

@@ -2,7 +2,6 @@ package observe
 
 import (
 	"context"
-	"errors"
 	"maps"
 	"slices"
 	"strings"
@@ -14,6 +13,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/control/release/recordstore"
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -360,7 +360,7 @@ func (r Reader) AwaitOldCode(ctx context.Context, rec *record.Record) error {
 		case len(lost) == 0:
 			return nil
 		case isFinal:
-			return errors.New(rec.DescribeLostOldCode(lost[0]))
+			return message.Error(rec.DescribeLostOldCode(lost[0]), nil)
 		}
 		view := ViewOf(ctx, r.Store, st.Channel)
 		isFinal = !view.IsOutage() && len(view.Reconnecting()) == 0 || !view.MayReconnect(began)

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"maps"
 	"slices"
 
@@ -12,6 +11,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
 	"github.com/bluegreen-go/bluegreen/internal/input/value"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -71,16 +71,16 @@ func (r Reader) checkMayJoin(ctx context.Context, st *store.Status, strangers, m
 	}
 	var problems []error
 	for _, service := range strangers {
-		why := ""
+		var why message.Message
 		for _, other := range rules.Channels() {
 			if other.Has(service) {
-				why = fmt.Sprintf("service %s belongs to channel %s; release it there, or list it in add too", service, other.Name)
+				why = obstacleOtherChannel.New(service, other.Name)
 			}
 		}
-		if why == "" && len(record.RunningVersions(st, service, sdk.Colors[:]...)) == 0 {
-			why = fmt.Sprintf("service %s is not in channel %s, and has no blue or green process%s; list a new service in add too", service, st.Channel.Name, value.Meant(service, members...))
+		if why.IsZero() && len(record.RunningVersions(st, service, sdk.Colors[:]...)) == 0 {
+			why = obstacleStranger.New(service, st.Channel.Name, value.Meant(service, members...))
 		}
-		if why != "" {
+		if !why.IsZero() {
 			problems = append(problems, textInVersions.NewError(record.ErrIllegal, why))
 		}
 	}

@@ -7,26 +7,27 @@ import (
 	"strings"
 
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 // Drift describes each changed service of a completed release that has got another version since then, or has
 // left the channel. A rollback would undo more than the release has done, or less.
-func (r *Record) Drift(st *store.Status) (found []string) {
+func (r *Record) Drift(st *store.Status) (found []message.Message) {
 	if !st.Unreadable.IsZero() {
-		return []string{"it is unknown which versions run now: " + st.Unreadable.String()}
+		return []message.Message{obstacleVersionsUnknown.New(st.Unreadable)}
 	}
 	for _, service := range selectServices(r.KnownServices(), r.DeploysService) {
 		c := r.ChangeOf(service)
 		others := Without(RunningVersions(st, service, sdk.Colors[:]...), []string{c.From, c.To})
 		switch {
 		case !c.IsRemoved && !st.Channel.Has(service):
-			found = append(found, fmt.Sprintf("%s has left the channel, so a rollback does not restore it", service))
+			found = append(found, obstacleLeftChannel.New(service))
 		case len(others) == 0:
 		case c.IsRemoved:
-			found = append(found, fmt.Sprintf("%s was removed, and now runs %s", service, quoteVersions(others)))
+			found = append(found, obstacleRunsAgain.New(service, quoteVersions(others)))
 		case c.To != "":
-			found = append(found, fmt.Sprintf("%s went from %q to %q, and now runs %s", service, c.From, c.To, quoteVersions(others)))
+			found = append(found, obstacleRunsOther.New(service, c.From, c.To, quoteVersions(others)))
 		}
 	}
 	return found

@@ -69,14 +69,15 @@ func ColorToAbort(st *store.Status) (sdk.Color, error) {
 	name := st.Channel.Name
 	color := st.First
 	old := st.First.Other()
-	why := ""
+	var why message.Message
 	switch {
 	case color == sdk.Neutral:
-		why = fmt.Sprintf("it is unknown which colour has new code; run \"bluegreen abort %s blue\" or \"bluegreen abort %[1]s green\"", name)
+		why = obstacleFirstUnknown.New(name, name)
 	case st.IsSecondRestarted:
-		why = fmt.Sprintf("%s was deployed too, and no plan says how to deploy; run \"bluegreen abort %s %[1]s\", deploy the old code there, then run \"bluegreen open %[2]s %[1]s\" and \"bluegreen abort %[2]s %[3]s\"", old, name, color)
+		command := func(verb string, c sdk.Color) string { return fmt.Sprintf("bluegreen %s %s %s", verb, name, c) }
+		why = obstacleBothDeployed.New(message.Color(old), command("abort", old), command("open", old), command("abort", color))
 	case len(lostServices(st, old)) > 0:
-		why = fmt.Sprintf("%s has no process with the old code of %s; start one first", old, strings.Join(lostServices(st, old), ", "))
+		why = obstacleOldCodeGone.New(message.Color(old), strings.Join(lostServices(st, old), ", "))
 	default:
 		return color, nil
 	}
@@ -95,24 +96,24 @@ func (r *Record) CheckAbort(st *store.Status) error {
 	if r.State.Over() || r.Step().Phase != plan.Redeploying || st.Channel.StageOf(second) != sdk.Out {
 		return nil
 	}
-	if why := r.whyOldCodeCannotServe(st, second); why != "" {
+	if why := r.whyOldCodeCannotServe(st, second); !why.IsZero() {
 		return textOldCodeCannotServe.NewError(r.Channel, Abort, ErrIllegal, why, r.Channel)
 	}
 	return nil
 }
 
-// whyOldCodeCannotServe says why a drained colour cannot serve with the old code; "" if it can.
-func (r *Record) whyOldCodeCannotServe(st *store.Status, color sdk.Color) string {
+// whyOldCodeCannotServe says why a drained colour cannot serve with the old code; zero if it can.
+func (r *Record) whyOldCodeCannotServe(st *store.Status, color sdk.Color) message.Message {
 	if r.IsDeployingSecond() && !r.isDeployerUncalled {
-		return fmt.Sprintf("the deployment of %s has begun, and may still restart its processes with the new code", color)
+		return obstacleDeploymentBegun.New(message.Color(color))
 	}
 	i := slices.IndexFunc(st.Certificates, func(c *store.Certificate) bool { return c.Color == color })
 	if i < 0 {
-		return fmt.Sprintf("%s has no drain certificate, which would list its processes with the old code", color)
+		return obstacleNoCertificate.New(message.Color(color))
 	}
 	cert := st.Certificates[i]
 	old := map[string]int{}
-	why := ""
+	var why message.Message
 	for _, p := range st.Processes {
 		if p.Color != color || p.Lane != "" || !p.Role.RunsCode() {
 			continue
@@ -120,7 +121,7 @@ func (r *Record) whyOldCodeCannotServe(st *store.Status, color sdk.Color) string
 		if r.hasOldCode(p, cert) {
 			old[p.Service]++
 		} else {
-			why = fmt.Sprintf("%s/%s %s:%d may have the new code, and further processes may follow", p.Service, color, p.Host, p.PID)
+			why = obstacleMayBeNew.New(p.Service+"/"+color.String(), fmt.Sprintf("%s:%d", p.Host, p.PID))
 		}
 	}
 	for _, service := range slices.Sorted(maps.Keys(cert.Processes)) {
@@ -129,7 +130,7 @@ func (r *Record) whyOldCodeCannotServe(st *store.Status, color sdk.Color) string
 			need = max(n, 1)
 		}
 		if old[service] < need {
-			return fmt.Sprintf("%s has only %d processes of service %s with the old code, but needs %d", color, old[service], service, need)
+			return obstacleTooFewOld.New(message.Color(color), old[service], service, need)
 		}
 	}
 	return why

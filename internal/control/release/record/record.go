@@ -78,10 +78,10 @@ type Record struct {
 	plan       *plan.Plan
 	machine    *Machine
 
-	rollbackWay        RollbackWay // of the next [Rollback]
-	whyNoAbort         string      // why that rollback must deploy first, if the state alone does not show it
-	awaitedServices    []string    // whose old code that rollback expects to reconnect
-	isDeployerUncalled bool        // see [Record.SetEndedDeployment]
+	rollbackWay        RollbackWay     // of the next [Rollback]
+	whyNoAbort         message.Message // why that rollback must deploy first, if the state alone does not show it
+	awaitedServices    []string        // whose old code that rollback expects to reconnect
+	isDeployerUncalled bool            // see [Record.SetEndedDeployment]
 }
 
 // Change is one input to a release and its result.

@@ -1,13 +1,13 @@
 package record
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 
 	"github.com/bluegreen-go/bluegreen/internal/control/fleet"
 	"github.com/bluegreen-go/bluegreen/internal/control/plan"
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -100,7 +100,7 @@ func (r *Record) ChooseRollback(st *store.Status) {
 	isAborted := r.State.isInAbort()
 	r.whyNoAbort = r.whyRollbackMustDeploy(st, lost)
 	switch {
-	case phase == plan.Redeploying && !isAborted && r.whyNoAbort == "":
+	case phase == plan.Redeploying && !isAborted && r.whyNoAbort.IsZero():
 		r.rollbackWay = byAbort
 	case len(lost) > 0, phase == plan.Balancing, phase == plan.Redeploying && !isAborted:
 		r.rollbackWay = restoreSecond
@@ -121,7 +121,7 @@ func (r *Record) ChooseRollback(st *store.Status) {
 
 // RollbackChoice returns why the last [Record.ChooseRollback] must deploy first, and the services whose old code
 // it expects to reconnect. isRerouted means that it has found a way that the state alone does not show.
-func (r *Record) RollbackChoice() (whyNoAbort string, awaited []string, isRerouted bool) {
+func (r *Record) RollbackChoice() (whyNoAbort message.Message, awaited []string, isRerouted bool) {
 	return r.whyNoAbort, r.awaitedServices, r.rollbackWay != byState
 }
 
@@ -158,27 +158,27 @@ func (r *Record) mayBeReconnecting(st *store.Status, lost []string) bool {
 	return !r.State.route().returnsFirst() && st.Channel.StageOf(r.First()) != sdk.Out && !slices.ContainsFunc(lost, isGone)
 }
 
-// whyRollbackMustDeploy says why the second colour cannot take all traffic at once; "" if it can. lost lists
+// whyRollbackMustDeploy says why the second colour cannot take all traffic at once; zero if it can. lost lists
 // the services that it has no process of.
-func (r *Record) whyRollbackMustDeploy(st *store.Status, lost []string) string {
+func (r *Record) whyRollbackMustDeploy(st *store.Status, lost []string) message.Message {
 	switch second, phase := r.First().Other(), r.Step().Phase; {
 	case phase == plan.Balancing, phase == plan.Redeploying && r.HasRejectedSecondColor():
-		return "both colours have the new code"
+		return obstacleBothNew.New()
 	case len(lost) > 0:
 		return r.DescribeLostOldCode(lost[0])
 	case phase != plan.Redeploying:
-		return ""
+		return message.Message{}
 	case !st.Unreadable.IsZero():
-		return "it is unknown whether the old code still runs: " + st.Unreadable.String()
+		return obstacleOldCodeUnknown.New(st.Unreadable)
 	case st.Channel.StageOf(second) == sdk.Out:
 		return r.whyOldCodeCannotServe(st, second)
 	}
-	return ""
+	return message.Message{}
 }
 
 // DescribeLostOldCode returns the reason why the second colour cannot take all traffic.
-func (r *Record) DescribeLostOldCode(service string) string {
-	return fmt.Sprintf("%s has no process of service %s with the old code", r.First().Other(), service)
+func (r *Record) DescribeLostOldCode(service string) message.Message {
+	return obstacleOldServiceGone.New(message.Color(r.First().Other()), service)
 }
 
 // recordDownAtRollback records the services that are down, and that a rollback cannot mend.

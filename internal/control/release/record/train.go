@@ -3,7 +3,6 @@ package record
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"maps"
 	"reflect"
 	"slices"
@@ -154,15 +153,15 @@ func (r *Record) CheckVersions(st *store.Status) error {
 	return errors.Join(problems...)
 }
 
-func describeUnknownVersion(st *store.Status, service string, color sdk.Color) string {
+func describeUnknownVersion(st *store.Status, service string, color sdk.Color) message.Message {
 	hasProcess := slices.ContainsFunc(st.Processes, func(p store.Process) bool { return p.Service == service && p.Color == color })
 	switch versions := RunningVersions(st, service, color); {
 	case !hasProcess:
-		return fmt.Sprintf("service %s has no %s process, so its old version is unknown; start it, or list a new service in add too", service, color)
+		return obstacleNoOldProcess.New(service, message.Color(color))
 	case len(versions) > 1:
-		return fmt.Sprintf("service %s runs the versions %q on %s, so its old version is unclear; restart it with one version", service, versions, color)
+		return obstacleSeveralOldVersions.New(service, versions, message.Color(color))
 	}
-	return fmt.Sprintf("service %s reports no version, so a rollback could not restore it; restart it with %s, or with the metadata bg.version if it has no SDK", service, sdk.EnvVersion)
+	return obstacleNoOldVersion.New(service, sdk.EnvVersion)
 }
 
 // RunningVersions returns the versions that a service reports on some colours, sorted.

@@ -93,7 +93,7 @@ func (e *Executor) tryMigration(ctx context.Context, rec *record.Record, pending
 		return slices.Contains(migrated, g.Name) || err == nil && g.Obstacle.IsZero()
 	}
 	if err != nil {
-		reasons = message.Join(reasons, message.Text(strings.ReplaceAll(err.Error(), "\n", "; ")))
+		reasons = message.Join(reasons, message.OfError(err).Abridge(strings.ReplaceAll(err.Error(), "\n", "; ")))
 	}
 	return slices.DeleteFunc(pending, isDone), reasons
 }

@@ -24,7 +24,7 @@ func fill(t *testing.T, v reflect.Value) {
 	case *message.Message:
 		v.Set(reflect.ValueOf(message.Text("text")))
 	case *response.ModeState:
-		v.Set(reflect.ValueOf(response.InStop{Reason: "text"}))
+		v.Set(reflect.ValueOf(response.InStop{Reason: message.Text("text")}))
 	default:
 		fillByKind(t, v)
 	}

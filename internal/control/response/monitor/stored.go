@@ -36,7 +36,8 @@ type Stored struct {
 	Incidents   []response.Incident `yaml:"incidents,omitempty"`
 	Approach    response.Approach   `yaml:"approach,flow,omitempty"`
 	Hold        storedMode          `yaml:"hold,flow,omitempty"`
-	StopReason  string              `yaml:"stop,omitempty"`
+	StopReason  message.Message     `yaml:"stop,omitempty"`
+	StopText    message.Coded       `yaml:"stopText,omitempty"` // version 0.9.0 drops it
 	Cover       time.Time           `yaml:"cover,omitempty"`
 	Attempts    response.Attempts   `yaml:"attempts,flow,omitempty"`
 	Asked       []string            `yaml:"asked,flow,omitempty"`
@@ -117,6 +118,7 @@ func (s State) Stored() Stored {
 		Approach:    s.Approach,
 		Hold:        encodeMode(s.Current),
 		StopReason:  stop.Reason,
+		StopText:    stop.Reason.CodesOnly(),
 		Cover:       s.Cover,
 		Attempts:    s.Attempts,
 		Asked:       s.Asked,
@@ -154,8 +156,8 @@ func (s Stored) State(first sdk.Color) State {
 		Asked:      s.Asked,
 		Accepted:   s.Accepted,
 	}
-	if s.StopReason != "" {
-		decided.Current = response.InStop{Reason: s.StopReason}
+	if !s.StopReason.IsZero() {
+		decided.Current = response.InStop{Reason: cmp.Or(s.StopText.Message, s.StopReason)}
 	}
 	if s.Episode.IsTold {
 		decided.Told.Episode = s.Episode.Since

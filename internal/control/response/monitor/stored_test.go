@@ -24,7 +24,7 @@ func TestStoredFormOfEachMode(t *testing.T) {
 	m := response.Move{Share: shareOfBlue(90), Before: shareOfBlue(100), From: equalLoad, Unserved: stats.Counts{Bad: 1, Total: 2}}
 	for text, want := range map[string]response.ModeState{
 		"{}":        nil,
-		"stop: why": response.InStop{Reason: "why"},
+		"stop: why": response.InStop{Reason: message.Text("why")},
 		"hold: {purpose: approach, " + share + "}":                                                 response.InApproach{Share: m.Share},
 		"hold: {purpose: fallback, " + moved + "}":                                                 response.InFallback{Move: m},
 		"hold: {purpose: retest, suspect: outside, outlasted: true, witness: true, " + moved + "}": response.InExperiment{Move: m, Suspect: response.Outside, HasHarmOutlasted: true, HasWitness: true},

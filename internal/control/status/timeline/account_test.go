@@ -156,7 +156,7 @@ func TestNothingIsHealthyWhileUsersSuffer(t *testing.T) {
 
 func TestEmergencyPagesAdviseTheNextAction(t *testing.T) {
 	at := func(number int) *release { return begin(t, tutorial).goTo(number) }
-	stop := func(s *monitor.State) { s.Current = response.InStop{Reason: "harm"} }
+	stop := func(s *monitor.State) { s.Current = response.InStop{Reason: message.Text("harm")} }
 	for sign, r := range map[string]*release{
 		"`aborted`":            at(5).give(record.GateBad, "").give(record.Done, ""),
 		"the abort is blocked": at(5).give(record.GateBad, "").give(record.Fail, ""),

@@ -62,7 +62,7 @@ func findOrphanedGroups(ctx context.Context, s *store.Store) map[string]string {
 		if rec, err := release.NewRunner(s).Get(ctx, channel); err == nil {
 			for _, d := range rec.Facts.Differences {
 				if d.Kind == "group" && d.Change == "removed" {
-					services[d.Name] = d.Service
+					services[d.Name.String()] = d.Service
 				}
 			}
 		}

@@ -151,7 +151,7 @@ func (r *rollback) leaveUnchanged(why string) error {
 // printChangedSteps replaces a preview whose abort has become impossible before the rollback was stored.
 func (r *rollback) printChangedSteps(ctx context.Context) {
 	if p, err := r.releases.PreviewRollback(ctx, r.channel); err == nil { // the log shows the steps in any case
-		p.WhyNoAbort = "its processes have just ended, or their deployment has just begun"
+		p.WhyNoAbort = message.Text("its processes have just ended, or their deployment has just begun")
 		_ = r.printPreview(p)
 	}
 }
@@ -244,7 +244,7 @@ func (r *rollback) printPreview(p *release.RollbackPreview) error {
 			return out.Encode(p)
 		}
 	}
-	if p.WhyNoAbort != "" {
+	if !p.WhyNoAbort.IsZero() {
 		printf("%s: the old code must be deployed before it gets traffic, because %s\n", r.channel, p.WhyNoAbort)
 	}
 	printf("%s: steps of the rollback:\n", r.channel)
