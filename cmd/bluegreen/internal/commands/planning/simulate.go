@@ -21,7 +21,6 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/preflight/preview"
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
 	"github.com/bluegreen-go/bluegreen/internal/input/ids"
-	"github.com/bluegreen-go/bluegreen/internal/input/text"
 	"github.com/bluegreen-go/bluegreen/internal/input/value"
 	"github.com/bluegreen-go/bluegreen/internal/rules/condition"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -200,7 +199,7 @@ func (q simulateFlags) loadRequests(ch *sdk.Channel) ([]preview.Request, error) 
 		defer func() { _ = file.Close() }() // errors of a file that was only read do not matter
 		in = file
 	}
-	traffic, err := preview.ReadTraffic(text.NewReader(in))
+	traffic, err := preview.ReadTraffic(in)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", q.trafficFile, err)
 	}
