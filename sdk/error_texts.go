@@ -62,4 +62,5 @@ var (
 	textOtherOwner          = message.Declare("report.other-owner", "service %q belongs to active channel %q")
 	textSectionSize         = message.Declare("report.section-size", "the section is larger than %d bytes")
 	textWithName            = message.Declare("rules.with-name", "%w: %q")
+	textNoParent            = message.Declare("rules.no-parent", "there is no lane %q")
 )

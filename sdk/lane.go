@@ -211,7 +211,7 @@ func (ix *Index) validateLanes(v *validator) {
 			v.check(!slices.Contains(l.Services[:i], s), at, textServiceTwice, s)
 		}
 		_, there := ix.Lanes[l.Parent]
-		v.check(there || l.Parent == "", field+".parent", textNoLane, l.Parent)
+		v.check(there || l.Parent == "", field+".parent", textNoParent, l.Parent)
 		v.check(!ix.hasCycle(name), field+".parent", textLaneCycle, name)
 		for i := range l.When {
 			at := fmt.Sprintf("%s.when[%d]", field, i)

@@ -97,7 +97,7 @@ func TestChinesePagesTranslateErrorsOfPlans(t *testing.T) {
 	const start = "apiVersion: " + sdk.APIVersion + "\nchannel: checkout\nrelease: r1\nfirst: blue\n"
 	withPanel(t, func(t *testing.T, _ *testPanel, b *browser) {
 		for text, want := range map[string]string{
-			"ramp: {steps: [50, 5]}\njitter: -1s":      "第 5 行：ramp.steps[1]: 内容无效：50% 之后是 5%",
+			"ramp: {steps: [50, 5]}\njitter: -1s":      "第 5 行：ramp.steps[1]：内容无效：50% 之后是 5%",
 			"ramp: {hlod: 5s}":                         "是不是 hold？",
 			"ramp: {hold: 5}":                          "缺少单位",
 			"ramp: [1]":                                "这里写的是列表，应为映射",
@@ -164,7 +164,7 @@ func TestRefusedDifferencesAreTranslated(t *testing.T) {
 
 // The panel shows the errors of these files, so each one needs a declared message.
 func TestErrorsThatThePanelShowsHaveCodes(t *testing.T) {
-	onlyForCommands := regexp.MustCompile(`_test\.go$|/store/(lanes|lists|backup|backup_restore|missing)\.go$|/release/(repeat|stages)\.go$`)
+	onlyForCommands := regexp.MustCompile(`_test\.go$|/store/(lanes|lists|backup|backup_restore|processes_missing)\.go$|/release/(repeat|record/stages)\.go$`)
 	for folder, files := range map[string]string{
 		"internal/control":                 "panel/actions/* panel/pages/* panel/state/* plan/* plan/batch/* release/* release/*/* store/* store/transition/*",
 		"internal/control/store/documents": "history history_archive",
