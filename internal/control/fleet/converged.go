@@ -6,7 +6,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/internal/input/value"
 	"github.com/bluegreen-go/bluegreen/internal/message"
-	"github.com/bluegreen-go/bluegreen/internal/message/phrase"
+	"github.com/bluegreen-go/bluegreen/internal/message/reader"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -71,7 +71,7 @@ func appendProblems(detail message.Message, rep *sdk.Report) message.Message {
 	}
 	problems := make([]message.Message, len(rep.Problems))
 	for i, problem := range rep.Problems {
-		problems[i] = phrase.Problem(problem)
+		problems[i] = reader.Problem(problem)
 	}
 	return msgWithProblems.New(detail, message.Join(problems...))
 }

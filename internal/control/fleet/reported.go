@@ -2,7 +2,7 @@ package fleet
 
 import (
 	"github.com/bluegreen-go/bluegreen/internal/message"
-	"github.com/bluegreen-go/bluegreen/internal/message/phrase"
+	"github.com/bluegreen-go/bluegreen/internal/message/reader"
 )
 
 // DescribeReportedReasons returns one message for the reasons that a process reports for not having
@@ -10,7 +10,7 @@ import (
 func DescribeReportedReasons(texts []string) message.Message {
 	reasons := make([]message.Message, len(texts))
 	for i, text := range texts {
-		reasons[i] = phrase.Blocker(text)
+		reasons[i] = reader.Blocker(text)
 	}
 	return message.JoinWithCommas(reasons...)
 }

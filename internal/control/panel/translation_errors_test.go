@@ -171,7 +171,7 @@ func TestErrorsThatThePanelShowsHaveCodes(t *testing.T) {
 		"internal/control/fleet/roster":    "document pages roster",
 		"internal/control/verdict":         "promquery/promquery",
 		"sdk":                              "channel entry parse pass rings rules state",
-		"sdk/nacos":                        "abilities agents codec list originals publish selftest watchagents writable",
+		"sdk/nacos":                        "abilities agents codec list originals publish selftest writable",
 		"internal/input":                   "fields/*",
 		"internal/rules":                   "condition/* follow/revision",
 		"internal/nacos":                   "configclient/errors naming/naming naming/request",

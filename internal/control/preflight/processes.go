@@ -9,7 +9,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/fleet/reporting"
 	"github.com/bluegreen-go/bluegreen/internal/input/value"
 	"github.com/bluegreen-go/bluegreen/internal/message"
-	"github.com/bluegreen-go/bluegreen/internal/message/phrase"
+	"github.com/bluegreen-go/bluegreen/internal/message/reader"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -185,7 +185,7 @@ func findReportedProblems(s *Snapshot) (all []Finding) {
 		r := &s.Reports[i]
 		subject := fmt.Sprintf("%s/%s %s:%d", r.Identity.Service, r.Identity.Color, r.Identity.Host, r.Identity.PID)
 		for _, problem := range r.Problems {
-			all = append(all, Finding{Subject: subject, Text: phrase.Problem(problem)})
+			all = append(all, Finding{Subject: subject, Text: reader.Problem(problem)})
 		}
 		if r.Origin != sdk.FromSource {
 			all = append(all, Finding{Subject: subject, Text: textf("the process follows rules from %s", r.Origin), Remedy: textf("check why the process cannot read the rules from Nacos")})

@@ -6,7 +6,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/internal/control/store/transition"
 	"github.com/bluegreen-go/bluegreen/internal/message"
-	"github.com/bluegreen-go/bluegreen/internal/message/phrase"
+	"github.com/bluegreen-go/bluegreen/internal/message/reader"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -37,7 +37,7 @@ func RefuseIfOtherOperatorDrains(ctx context.Context, op *operation, colors ...s
 		if op.Doc.Stage.Of(color) == sdk.Out && cert != nil && (cert.Revision >= op.Doc.Revision || cert.At.After(d.Since)) {
 			continue // the drain has ended
 		}
-		return transition.NewRuleError(transition.RuleStepOrder, op.Doc.Channel, textOtherOperatorDrains.NewError(d.By, message.Color(color), message.Stamp(d.Since), op.Doc.Revision, phrase.Note(op.Doc.Publish.Note), message.Color(color)))
+		return transition.NewRuleError(transition.RuleStepOrder, op.Doc.Channel, textOtherOperatorDrains.NewError(d.By, message.Color(color), message.Stamp(d.Since), op.Doc.Revision, reader.Note(op.Doc.Publish.Note), message.Color(color)))
 	}
 	return nil
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/fleet"
 	"github.com/bluegreen-go/bluegreen/internal/control/fleet/roster"
 	"github.com/bluegreen-go/bluegreen/internal/message"
-	"github.com/bluegreen-go/bluegreen/internal/message/phrase"
+	"github.com/bluegreen-go/bluegreen/internal/message/reader"
 	"github.com/bluegreen-go/bluegreen/internal/wait/barrier"
 	"github.com/bluegreen-go/bluegreen/internal/wait/pause"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -141,7 +141,7 @@ func (op *operation) checkDocumentNotReplaced(ctx context.Context) error {
 		if ch.Revision < op.Doc.Revision {
 			return nil // an older document: this member of the backend's cluster lags behind
 		}
-		return textReplacedBy.NewError(ch.Publish.By, ch.Revision, phrase.Note(ch.Publish.Note), sdk.ErrConflict)
+		return textReplacedBy.NewError(ch.Publish.By, ch.Revision, reader.Note(ch.Publish.Note), sdk.ErrConflict)
 	}
 	return textReplaced.NewError(sdk.ErrConflict)
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/store/documents"
 	"github.com/bluegreen-go/bluegreen/internal/control/store/transition"
 	"github.com/bluegreen-go/bluegreen/internal/message"
-	"github.com/bluegreen-go/bluegreen/internal/message/phrase"
+	"github.com/bluegreen-go/bluegreen/internal/message/reader"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -67,5 +67,5 @@ func (s *Store) describeConflict(ctx context.Context, channel string, err error)
 	if loadErr != nil {
 		return err
 	}
-	return textWithRevision.NewError(err, now.Revision, now.Publish.By, phrase.Note(now.Publish.Note))
+	return textWithRevision.NewError(err, now.Revision, now.Publish.By, reader.Note(now.Publish.Note))
 }

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/message"
-	"github.com/bluegreen-go/bluegreen/internal/message/phrase"
+	"github.com/bluegreen-go/bluegreen/internal/message/reader"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -112,7 +112,7 @@ func (s *settings) NewPublishInfo(note string) sdk.PublishInfo {
 // CheckExpectedRevision returns an error if the document is not the one of WithDecidedOn.
 func (s *settings) CheckExpectedRevision(doc Doc) error {
 	if at := s.ExpectedRevision; at != 0 && at != doc.Revision {
-		return textNewerRevision.NewError(doc.Name, doc.Revision, doc.Publish.By, phrase.Note(doc.Publish.Note), at, sdk.ErrConflict)
+		return textNewerRevision.NewError(doc.Name, doc.Revision, doc.Publish.By, reader.Note(doc.Publish.Note), at, sdk.ErrConflict)
 	}
 	return nil
 }

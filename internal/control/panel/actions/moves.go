@@ -21,7 +21,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
 	"github.com/bluegreen-go/bluegreen/internal/message"
-	"github.com/bluegreen-go/bluegreen/internal/message/phrase"
+	"github.com/bluegreen-go/bluegreen/internal/message/reader"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -70,7 +70,7 @@ func (h *MoveHandler) readLegalMove(r *http.Request) (m manual.Move, doc store.D
 		return l.Kind == m.Kind && (l.Color == m.Color || m.Kind == manual.Activate || m.Kind == manual.Share)
 	}
 	if !slices.ContainsFunc(manual.LegalMoves(doc.Channel, manual.LastDeployedColor(r.Context(), h.Store, doc.Channel), sdk.PerColor[bool]{}), legal) {
-		return m, doc, textIllegalMove.NewError(channel, m.Kind, record.ErrIllegal, doc.Revision, doc.Publish.By, phrase.Note(doc.Publish.Note))
+		return m, doc, textIllegalMove.NewError(channel, m.Kind, record.ErrIllegal, doc.Revision, doc.Publish.By, reader.Note(doc.Publish.Note))
 	}
 	return m, doc, nil
 }

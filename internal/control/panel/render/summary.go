@@ -17,7 +17,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/verdict"
 	"github.com/bluegreen-go/bluegreen/internal/control/verdict/cause"
 	"github.com/bluegreen-go/bluegreen/internal/message"
-	"github.com/bluegreen-go/bluegreen/internal/message/phrase"
+	"github.com/bluegreen-go/bluegreen/internal/message/reader"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -145,7 +145,7 @@ func (v *Views) fillFromTimeline(n *summaryView, rec *record.Record, t *timeline
 	if !showsReasonAsVerdict(rec, t) {
 		reason := cmp.Or(rec.EventOfReason().Reason, t.Reason) // the page has its own words for a question
 		if rec.State.Status == record.Failed {                 // the reason for another status may come from an operator
-			reason = phrase.InError(reason)
+			reason = reader.Stored(reason)
 		}
 		n.Reason = v.Translate(reason)
 	}

@@ -11,7 +11,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/panel/i18n"
 	"github.com/bluegreen-go/bluegreen/internal/control/panel/live"
 	"github.com/bluegreen-go/bluegreen/internal/message"
-	"github.com/bluegreen-go/bluegreen/internal/message/phrase"
+	"github.com/bluegreen-go/bluegreen/internal/message/reader"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -36,8 +36,8 @@ func Load() (map[string]*Views, error) {
 		v.Templates, err = template.New(lang).Funcs(template.FuncMap{
 			"t": w.Text, "time": i18n.Time, "color": w.Color, "path": url.PathEscape,
 			"message": w.Message, "translate": w.Translate, "times": i18n.WithTimes, "duration": v.formatDuration,
-			"error": message.OfError, "inerror": phrase.InError, "line": w.Line,
-			"note": phrase.Note, "reason": describeReason,
+			"error": message.OfError, "stored": reader.Stored, "line": w.Line,
+			"note": reader.Note, "reason": describeReason,
 			"rowid": rowID, "tab": newSelectedTab, "move": v.MoveTitle, "moveeffect": v.moveEffect, "blocked": v.blockerTitle,
 			"both": func() []sdk.Color { return sdk.Colors[:] }, "add": func(a, b int) int { return a + b },
 		}).ParseFS(templateFiles, "templates/*.html")

@@ -1,4 +1,4 @@
-package phrase
+package reader
 
 import (
 	"encoding/json"
@@ -35,7 +35,7 @@ func TestCopyOfTheDeclarationsIsCurrent(t *testing.T) {
 		t.Fatal(err)
 	}
 	if !*update && string(want) != string(declaredJSON) {
-		t.Error("declared.json differs from the sources; run go test ./internal/message/phrase -update")
+		t.Error("declared.json differs from the sources; run go test ./internal/message/reader -update")
 	}
 }
 
@@ -103,9 +103,9 @@ func TestReportedProblemsAreTranslatedLikeTheirErrors(t *testing.T) {
 	}
 }
 
-func TestInErrorReadsOnlyThePartsWithoutACode(t *testing.T) {
+func TestStoredReadsOnlyThePartsWithoutACode(t *testing.T) {
 	stored := message.Join(message.Color(sdk.Blue), message.Text("document is empty"), message.Text("green"))
-	if got, want := messagetest.Chinese(t, InError(stored)), "蓝组；内容为空；green"; got != want {
+	if got, want := messagetest.Chinese(t, Stored(stored)), "蓝组；内容为空；green"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }

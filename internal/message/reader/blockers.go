@@ -1,4 +1,4 @@
-package phrase
+package reader
 
 import (
 	"github.com/bluegreen-go/bluegreen/internal/message"

@@ -1,10 +1,10 @@
-// Package phrase gives codes to English texts that arrive from another process or from a stored document: the problems
+// Package reader gives codes to English texts that arrive from another process or from a stored document: the problems
 // and blockers in a report, the note of a revision, and the errors that 0.9.0 has stored in the record of a release.
 //
 // It is the only reader of our own English. Within one program, pass the error or the message instead.
 //
 // Each result has the English text that was passed in. A text that is not known has no code, and so stays English.
-package phrase
+package reader
 
 import (
 	_ "embed"
@@ -17,7 +17,7 @@ import (
 )
 
 // declaredJSON has the formats whose texts can leave a process. The sources declare them, but no program links all of
-// those, so a test copies them: go test ./internal/message/phrase -update.
+// those, so a test copies them: go test ./internal/message/reader -update.
 //
 //go:embed declared.json
 var declaredJSON []byte
@@ -64,14 +64,14 @@ func Problem(text string) message.Message {
 	return message.Concat(parts...)
 }
 
-// InError is like [Problem] for each part of a stored message that has no code.
-func InError(m message.Message) message.Message {
+// Stored is like [Problem] for each part of a stored message that has no code.
+func Stored(m message.Message) message.Message {
 	if !hasCode(m) {
 		return Problem(m.String())
 	}
 	args := m.Args()
 	for i := range args {
-		args[i] = InError(args[i])
+		args[i] = Stored(args[i])
 	}
 	return message.Format{Code: m.Code()}.With(m.String(), args)
 }
