@@ -64,7 +64,10 @@ var faultyFleets = map[string]faultyFleet{
 	}},
 	"large-reports": {plant: func(f *testFleet) { f.report("gateway", "ballast", `"`+strings.Repeat("x", 4<<20)+`"`) }},
 
-	"unreadable-reports":  {plant: func(f *testFleet) { f.unreadable = errors.New("no right") }},
+	"unreadable-reports": {plant: func(f *testFleet) { f.unreadable = errors.New("no right") }},
+	"old-sdk": {plant: func(f *testFleet) {
+		f.edit("payment", func(r *sdk.Report) { r.SDK, r.FollowsReporting = "", false })
+	}},
 	"too-few-processes":   {blocker: "payment/green short", plant: func(f *testFleet) { f.Stop("boot3") }},
 	"uncoloured-new-code": {needsRelease: true, plant: func(f *testFleet) { f.start("order", sdk.Neutral, "v2") }},
 	"uncoloured":          {plant: func(f *testFleet) { f.start("order", sdk.Neutral, "v1") }},

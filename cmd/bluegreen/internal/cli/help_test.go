@@ -65,16 +65,16 @@ func TestEachHelpHasExamplesThatParse(t *testing.T) {
 
 func TestHelpDescribesOnlyFlagsThatApply(t *testing.T) {
 	for _, tt := range []struct {
-		command, flag string
-		want          bool
+		command, flag           string
+		isDescribed, isAccepted bool
 	}{
-		{"get", "watch", true}, {"get", "force", false}, {"get", "dead", false}, {"get", "note", false}, {"close", "linger", true},
-		{"close", "abort-limit", false}, {"close", "note", true}, {"share", "quiet", false}, {"version", "nacos", false},
+		{"get", "watch", true, true}, {"close", "linger", true, true}, {"close", "note", true, true},
+		{"get", "note", false, true}, {"version", "nacos", false, true}, // flags of all commands
+		{"get", "force", false, false}, {"get", "dead", false, false}, {"close", "abort-limit", false, false}, {"share", "quiet", false, false},
 	} {
-		var help strings.Builder
-		code := Run(t.Context(), Environment{Out: &help, Err: &help}, []string{tt.command, "--" + tt.flag + "=0", "--help"})
-		if got := strings.Contains(help.String(), "--"+tt.flag+" "); code != exit.OK || got != tt.want {
-			t.Errorf("%s --%s: got exit %d and described %t, want the flag accepted and described %t", tt.command, tt.flag, code, got, tt.want)
+		code := Run(t.Context(), Environment{Out: io.Discard, Err: io.Discard}, []string{tt.command, "--" + tt.flag + "=0", "--help"})
+		if got := strings.Contains(printHelp(t, tt.command, "--help"), "--"+tt.flag+" "); got != tt.isDescribed || (code == exit.OK) != tt.isAccepted {
+			t.Errorf("%s --%s: got exit %d and described %t, want accepted %t and described %t", tt.command, tt.flag, code, got, tt.isAccepted, tt.isDescribed)
 		}
 	}
 }

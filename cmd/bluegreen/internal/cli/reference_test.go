@@ -84,7 +84,8 @@ func formatCommandReference(cmd *cobra.Command) string {
 			fmt.Fprintf(&b, "```sh\n%s\n```\n\n", c.Example)
 		}
 		known := sharedWaitFlags()
-		common := c.Flags().Lookup("poll") != nil && c.Flags().Lookup("client-timeout") != nil
+		poll := c.Flags().Lookup("poll")
+		common := poll != nil && len(poll.Annotations) > 0 // see usage.MarkWaitFlag
 		if !common {
 			known = nil
 		}
@@ -94,7 +95,7 @@ func formatCommandReference(cmd *cobra.Command) string {
 		if common {
 			var names []string
 			c.Flags().VisitAll(func(f *pflag.Flag) {
-				if !f.Hidden && isWaitFlag(known, f.Name) {
+				if isWaitFlag(known, f.Name) {
 					names = append(names, "`--"+f.Name+"`")
 				}
 			})
