@@ -20,7 +20,7 @@ import (
 // at a time may use it.
 //
 // The order of the registries decides only between locations with equal evidence. So a process joins the other
-// processes of its service, also if they have other references or an older SDK.
+// processes of its service, also if they have other references.
 type locator struct {
 	app     *App
 	timeout time.Duration                         // of the reads

@@ -39,6 +39,6 @@ type Member struct {
 	Host    string    // host of the process, for operators
 	// Definition is the text of the job's [Definition] in this process.
 	Definition string
-	// UsesClaims is false with [WithoutClaims], and for a process with an SDK up to 0.6.0.
+	// UsesClaims is false with [WithoutClaims].
 	UsesClaims bool
 }

@@ -140,7 +140,7 @@ func Run(client *sdk.Client, follower *Follower, group string, topics []string, 
 	}
 	progressOf(client) // also without a member: 0.9.0 ignores the progress of a service in which a consumer reports none
 	client.AddPart(inventory.GroupStateSection, sdk.SectionFunc(r.stateSection))
-	client.AddPart(inventory.Section, sdk.SectionFunc(inventory.Part(r.inventory))) // first: a group without it would seem to have an older SDK
+	client.AddPart(inventory.Section, sdk.SectionFunc(inventory.Part(r.inventory))) // first: a group without it would seem to have no selectors
 	client.AddPart(sdk.KindMQ, runnerPart{r})
 	if d, ok := driver.(Describer); ok {
 		client.AddPart(subscriberSection, subscriberPart{d, r})

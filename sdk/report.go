@@ -66,14 +66,14 @@ type ChannelReport struct {
 	// internal/control/verdict. The text is opaque. It is "" if the channel is idle or the process does not count
 	// them.
 	Outcomes string `json:",omitempty" yaml:",omitempty"`
-	// Totals contains the results of each operation, like Outcomes. Earlier versions do not report it.
+	// Totals contains the results of each operation, like Outcomes.
 	Totals string `json:",omitempty" yaml:",omitempty"`
 	// IsBraking means that the process sends only probes to [Release.Trial].
 	IsBraking bool `json:",omitempty" yaml:",omitempty"`
 	// Tasks names the oldest work that counts on a colour without a share. See
 	// [Activity.Track].
 	Tasks []string `json:",omitempty" yaml:",omitempty"`
-	// TaskStarts has the start of each of Tasks, in Unix seconds. Older SDKs do not report it.
+	// TaskStarts has the start of each of Tasks, in Unix seconds.
 	TaskStarts []int64 `json:",omitempty" yaml:",omitempty"`
 	// StrayInFlight and StrayStarts are the parts of InFlight and Starts that are stray requests. See
 	// [Counter.BeginDecision].

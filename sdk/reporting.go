@@ -9,7 +9,7 @@ import (
 )
 
 // Reporting says how much the processes report about a release. Control derives it from the size of the
-// fleet with each publish. Earlier versions ignore it, and can read the reports that follow it.
+// fleet with each publish.
 type Reporting struct {
 	// Processes counts the processes of the channel and of its callers.
 	Processes int `yaml:"processes" json:"processes"`

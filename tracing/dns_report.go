@@ -49,8 +49,7 @@ func (h *handler) checkRouting(w http.ResponseWriter, r *http.Request, trail *Tr
 	if ch == nil || len(ch.DNS) == 0 {
 		return
 	}
-	// An SDK before 0.3.0 sends its headers to any colour, and a proxy may follow the share in another way.
-	// Both have certainly ignored the rules if they reach a colour that is out.
+	// A proxy may follow the share in another way. It has certainly ignored the rules if it reaches a colour that is out.
 	d, _ := sdk.Find(trail.Decisions(), ch.Name)
 	isMisdirected := own.Color != sdk.Neutral && ch.StageOf(own.Color) == sdk.Out && d.Reason != sdk.Carried
 	if isMisdirected || !isFromSDK(r) {

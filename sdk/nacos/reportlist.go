@@ -22,7 +22,7 @@ const (
 	// shardCount is the number of Nacos clusters over which the processes of a service spread their reports. A
 	// query may name clusters, so a reader can fetch a large service in small responses.
 	shardCount = 16
-	// unsharded is the cluster of the reports of earlier versions.
+	// unsharded is the cluster of the reports of the oldest SDKs. The check old-sdk must find these too.
 	unsharded = "DEFAULT"
 	// maxInstancesPerQuery is the size above which a list is fetched by shard. It is about 0.5 MB.
 	maxInstancesPerQuery = 400

@@ -130,7 +130,7 @@ type optionalCondition interface {
 }
 
 // defaultGates returns the gates that every plan has. They wait until the processes report their
-// traffic. Processes of older versions never report it, so missing data does not stop a release.
+// traffic. Missing data does not stop a release.
 func defaultGates() []Gate {
 	return []Gate{
 		{Name: HeadroomName, Headroom: &Headroom{}, NoData: Pass, isDefault: true},

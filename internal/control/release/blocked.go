@@ -15,7 +15,7 @@ import (
 )
 
 // Blocked returns what the runner of a release waits for, as its last heartbeat says. The result is empty if the runner
-// is dead, or has an earlier version.
+// is dead.
 func (r *Runner) Blocked(ctx context.Context, rec *record.Record) (timeline.Blocked, error) {
 	d, err := lease.Load(ctx, r.store, rec.Channel)
 	if err != nil {

@@ -69,7 +69,7 @@ func publishZero(ctx context.Context, op *operation, next *sdk.Channel, color sd
 
 // awaitZeroInForce waits until the processes follow an emergency stop.
 func awaitZeroInForce(ctx context.Context, op *operation, color sdk.Color) error {
-	if !op.Doc.IsWithdrawn(color) { // an older command has published it
+	if !op.Doc.IsWithdrawn(color) { // a stored zero of an earlier version has no deadline
 		return op.AwaitConverged(ctx)
 	}
 	return newDrain(op, color).AwaitWithdrawalInForce(ctx)

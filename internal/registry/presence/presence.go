@@ -52,7 +52,7 @@ func (e Endpoint) Address() string { return e.address }
 
 func formatMetadata(port int, token string) string { return strconv.Itoa(port) + "-" + token }
 
-// EndpointOf returns the endpoint of an instance. ok is false if the metadata name none, as with an older SDK or a guard.
+// EndpointOf returns the endpoint of an instance. ok is false if the metadata name none, as with a guard.
 func EndpointOf(ip string, metadata map[string]string) (e Endpoint, ok bool) {
 	port, token, _ := strings.Cut(metadata[MetadataKey], "-")
 	if _, err := strconv.ParseUint(port, 10, 16); err != nil || !isToken(token) {

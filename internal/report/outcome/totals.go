@@ -15,9 +15,9 @@ type Totals struct {
 	Heap, Goroutines Gauge
 	Users            []UserCount
 	Operations       []Operation
-	// Examples has some requests with bad results. Earlier versions report none.
+	// Examples has some requests with bad results.
 	Examples []ExampleSet
-	// Tests has the operations that testers have tried. Earlier versions report none.
+	// Tests has the operations that testers have tried.
 	Tests []Test
 }
 

@@ -12,7 +12,7 @@ import (
 	"time"
 )
 
-// Section is the name of the [Report] in the report of a process. Earlier versions have none.
+// Section is the name of the [Report] in the report of a process.
 const Section = "progress"
 
 // The limits of a report.
@@ -58,7 +58,7 @@ type Topic struct {
 	// filters; 0: unknown.
 	Offered float64 `json:"offered,omitempty"`
 	// BehindFor is how long the backlog has been growing. Growth says by how much, as the time in which so many messages
-	// arrive. Shortfall is the recent growth in messages a second. Earlier versions estimate all three from Wait.
+	// arrive. Shortfall is the recent growth in messages a second.
 	BehindFor Seconds `json:"behind,omitempty"`
 	Growth    Seconds `json:"growth,omitempty"`
 	Shortfall float64 `json:"short,omitempty"`

@@ -53,10 +53,9 @@ type List struct {
 	// Begun is the revision of the release at which its last step began. It is kept only for plans
 	// with time windows.
 	Begun int64 `yaml:"begun,omitempty"`
-	// WaitMessage is the newest [Heartbeat.Wait] as a message with its code, in JSON. Runners of
-	// earlier versions drop it.
+	// WaitMessage is the newest [Heartbeat.Wait] as a message with its code, in JSON.
 	WaitMessage message.Coded `yaml:"waitMessage,omitempty"`
-	// Blocked has the blockers of the present step in JSON; see [List.BlockedAt]. Runners of earlier versions drop it.
+	// Blocked has the blockers of the present step in JSON; see [List.BlockedAt].
 	Blocked string `yaml:"blocked,omitempty"`
 }
 

@@ -37,7 +37,7 @@ func (j Jobs) worst(other Jobs) Jobs {
 	return worst
 }
 
-// jobProcess is a process with jobs. One with an earlier SDK has neither progress nor gates.
+// jobProcess is a process with jobs.
 type jobProcess struct {
 	*sdk.Identity
 	isOpen   bool // its stage lets it start runs
