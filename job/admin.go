@@ -158,7 +158,7 @@ func (a *Admin) readShard(ctx context.Context, job string, number int) ItemStatu
 	s := ItemStatus{Number: number}
 	text, err := a.coordinator.Load(ctx, ItemDataID(a.service, job, number))
 	if err == nil {
-		s.Claim, err = ParseClaim(text)
+		s.Claim, err = parseClaim(text)
 	}
 	s.Err = err
 	return s

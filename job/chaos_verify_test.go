@@ -229,7 +229,7 @@ func (f *chaosRecord) laneHadProcess(from, to time.Time) bool {
 }
 
 func isUnreadable(v documentVersion) bool {
-	_, err := ParseClaim(v.text)
+	_, err := parseClaim(v.text)
 	return err != nil
 }
 
@@ -242,7 +242,7 @@ func (f *chaosRecord) orphanedClaimPeriods(claims []documentVersion) (busy perio
 		if i+1 < len(claims) {
 			until = claims[i+1].writtenAt
 		}
-		c, _ := ParseClaim(v.text)
+		c, _ := parseClaim(v.text)
 		if c.By == unknownOwner {
 			gone[c.Fire.UnixNano()], gone[c.InLane.UnixNano()] = true, true
 		}

@@ -47,9 +47,9 @@ type Claim struct {
 	Cut bool `yaml:"cut,omitempty"`
 }
 
-// ParseClaim parses the document of a shard. An empty document is the claim of a shard that has
+// parseClaim parses the document of a shard. An empty document is the claim of a shard that has
 // never run.
-func ParseClaim(text string) (c Claim, err error) {
+func parseClaim(text string) (c Claim, err error) {
 	if text == "" {
 		return c, nil
 	}

@@ -79,7 +79,7 @@ func FuzzParseClaim(f *testing.F) {
 	f.Add(text)
 	f.Add("token: [1]")
 	f.Fuzz(func(t *testing.T, text string) {
-		c, err := ParseClaim(text)
+		c, err := parseClaim(text)
 		if err == nil && text != "" && c.Token < 1 {
 			t.Errorf("%q gives %+v", text, c)
 		}

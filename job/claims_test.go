@@ -62,7 +62,7 @@ func TestStaleReadOfOwnClaim(t *testing.T) {
 			time.Sleep(20 * time.Second)
 			for i := range 4 {
 				text, _ := w.sharedCoordinator.Load(t.Context(), ItemDataID("order", "settle", i))
-				if c, err := ParseClaim(text); err != nil || c.Running {
+				if c, err := parseClaim(text); err != nil || c.Running {
 					t.Errorf("20 s after the run, the claim of shard %d is %+v, %v", i, c, err)
 				}
 			}

@@ -26,8 +26,8 @@ var (
 	// ErrClosed reports that this process must not start work: its colour is not at stage full, it
 	// is in a lane, it is barred (see [sdk.Rules.IsBarred]), or the rules have not been read yet.
 	ErrClosed = errors.New("this process may not start jobs")
-	// ErrPanic wraps the value with which a run panicked.
-	ErrPanic = errors.New("panic")
+	// errPanic wraps the value with which a run panicked.
+	errPanic = errors.New("panic")
 )
 
 // tracerName is the name of this package in OpenTelemetry.
@@ -315,7 +315,7 @@ func (g *Gate) countOwnRun(n int64) {
 func callRecovering(ctx context.Context, f func(context.Context) error) (err error) {
 	defer func() {
 		if p := recover(); p != nil {
-			err = fmt.Errorf("%w: %v\n%s", ErrPanic, p, debug.Stack())
+			err = fmt.Errorf("%w: %v\n%s", errPanic, p, debug.Stack())
 		}
 	}()
 	return f(ctx)

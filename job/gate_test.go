@@ -134,7 +134,7 @@ func TestShutdownWaitsAndStops(t *testing.T) {
 		}
 		for i := range 2 {
 			text, _ := w.sharedCoordinator.Load(t.Context(), ItemDataID("order", "settle", i))
-			if c, err := ParseClaim(text); err != nil || c.Running {
+			if c, err := parseClaim(text); err != nil || c.Running {
 				t.Errorf("claim %d after the shutdown: %+v, %v", i, c, err)
 			}
 		}

@@ -41,10 +41,10 @@ type Shard struct {
 // Reasons why the context of a run ends, other than the timeout of [WithTimeout]. [context.Cause]
 // returns them. At the deadline of an abort or a rollback, it returns [sdk.ErrWithdrawn].
 var (
-	ErrFenced   = errors.New("the claim could not be renewed: another process may take over the shard")
-	ErrTaken    = errors.New("another process has taken over the shard")
-	ErrDraining = errors.New("the run exceeded the drain limit of the job")
-	ErrStopping = errors.New("the process is stopping")
+	errFenced   = errors.New("the claim could not be renewed: another process may take over the shard")
+	errTaken    = errors.New("another process has taken over the shard")
+	errDraining = errors.New("the run exceeded the drain limit of the job")
+	errStopping = errors.New("the process is stopping")
 )
 
 // Job is one job in this process. Its methods may be called concurrently.
@@ -225,7 +225,7 @@ func (j *Job) stop(ctx context.Context) error {
 	defer context.AfterFunc(ctx, j.endShutdown)()
 	defer j.endShutdown()
 	if deadline, ok := ctx.Deadline(); ok {
-		warn := time.AfterFunc(max(0, time.Until(deadline)-shutdownMargin), func() { j.cancelRuns(ErrStopping) })
+		warn := time.AfterFunc(max(0, time.Until(deadline)-shutdownMargin), func() { j.cancelRuns(errStopping) })
 		defer warn.Stop()
 	}
 	done := make(chan struct{})
@@ -236,10 +236,10 @@ func (j *Job) stop(ctx context.Context) error {
 	}()
 	select {
 	case <-done:
-		j.cancelRuns(ErrStopping)
+		j.cancelRuns(errStopping)
 		return nil
 	case <-ctx.Done():
-		j.cancelRuns(ErrStopping)
+		j.cancelRuns(errStopping)
 		return fmt.Errorf("%w: %w", j.unfinishedError(), context.Cause(ctx))
 	}
 }

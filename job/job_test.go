@@ -397,7 +397,7 @@ type slowCoordinator struct {
 }
 
 func (s *slowCoordinator) Publish(ctx context.Context, id, content, old string) error {
-	switch c, err := ParseClaim(content); {
+	switch c, err := parseClaim(content); {
 	case err != nil || c.Beat == 0 || !c.Running:
 	case s.renewalStartedAt.IsZero():
 		s.renewalStartedAt = time.Now()

@@ -9,9 +9,9 @@ import (
 
 // Attributes of the metrics.
 const (
-	AttrJob     = attribute.Key("bluegreen.job.name")
-	AttrOutcome = attribute.Key("bluegreen.job.outcome") // done, failed or refused
-	AttrState   = attribute.Key("bluegreen.job.state")   // a [State]
+	attrJob     = attribute.Key("bluegreen.job.name")
+	attrOutcome = attribute.Key("bluegreen.job.outcome") // done, failed or refused
+	attrState   = attribute.Key("bluegreen.job.state")   // a [State]
 )
 
 // RegisterMetrics registers observable instruments that read the jobs at each collection.
@@ -66,16 +66,16 @@ func (m *instruments) create(meter metric.Meter) (err error) {
 func (m *instruments) observe(_ context.Context, o metric.Observer) error {
 	for _, j := range m.jobs {
 		s := j.Status()
-		name := AttrJob.String(s.Job)
+		name := attrJob.String(s.Job)
 		for outcome, n := range map[string]int64{"done": s.Counts.Done, "failed": s.Counts.Failed, "refused": s.Refused} {
-			o.ObserveInt64(m.runs, n, metric.WithAttributes(name, AttrOutcome.String(outcome)))
+			o.ObserveInt64(m.runs, n, metric.WithAttributes(name, attrOutcome.String(outcome)))
 		}
 		job := metric.WithAttributes(name)
 		o.ObserveInt64(m.lateRuns, s.Counts.Late, job)
 		o.ObserveInt64(m.missedRuns, s.Counts.Missed, job)
 		o.ObserveInt64(m.cancelledRuns, s.Counts.Stopped, job)
 		o.ObserveInt64(m.activeRuns, s.Running, job)
-		o.ObserveInt64(m.status, 1, metric.WithAttributes(name, AttrState.String(string(s.State))))
+		o.ObserveInt64(m.status, 1, metric.WithAttributes(name, attrState.String(string(s.State))))
 	}
 	return nil
 }

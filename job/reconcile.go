@@ -147,7 +147,7 @@ func (j *Job) enforceDrainLimit() time.Duration {
 	}
 	for _, it := range j.shards {
 		if it.cancelRun != nil {
-			it.cancelRun(ErrDraining)
+			it.cancelRun(errDraining)
 		}
 	}
 	return 0

@@ -203,7 +203,7 @@ func (j *Job) loadClaim(ctx context.Context, it *shardState) error {
 	if err != nil {
 		return err
 	}
-	c, err := ParseClaim(text)
+	c, err := parseClaim(text)
 	if err != nil {
 		was, _ := it.lastClaim()
 		c = Claim{Token: was.Token, Fire: was.Fire, InLane: was.InLane, Skipped: was.Skipped, Ahead: was.Ahead, Running: true, By: unknownOwner, Host: "an unknown host"}
@@ -263,7 +263,7 @@ func (j *Job) executeShard(it *shardState, r *shardRun) {
 	}
 	err := j.gate.runAsRequest(ctx, r.claim.Lane, attributes, func(ctx context.Context) error { return j.runFunc(ctx, one) })
 	ended := context.Cause(ctx)
-	r.wasCut = errors.Is(ended, sdk.ErrWithdrawn) || errors.Is(ended, ErrStopping)
+	r.wasCut = errors.Is(ended, sdk.ErrWithdrawn) || errors.Is(ended, errStopping)
 	release()
 	<-lease
 	j.countRun(r, err, context.Cause(ctx))
@@ -289,13 +289,13 @@ func (j *Job) renewClaim(ctx context.Context, it *shardState, r *shardRun, stop 
 			return
 		case err == nil:
 			good, next = at, renewInterval
-		case errors.Is(err, ErrTaken):
-			stop(ErrTaken)
+		case errors.Is(err, errTaken):
+			stop(errTaken)
 			return
 		case time.Since(good) >= j.cfg.leaseTimeout:
 			j.log.Error("bluegreen: cannot renew the claim of a shard; cancelling its run", "item", it.number, "error", err)
 			j.recordCoordinatorResult(err)
-			stop(ErrFenced)
+			stop(errFenced)
 			return
 		default:
 			next = time.Since(good) + renewRetryDelay
@@ -317,7 +317,7 @@ func (j *Job) updateClaim(ctx context.Context, it *shardState, r *shardRun, f fu
 			return errStaleClaim
 		}
 		if c.Token != r.claim.Token || c.By != j.localMember.ID || !c.Running {
-			return ErrTaken
+			return errTaken
 		}
 		if err := j.replaceClaim(ctx, it, f(c), rand.Text()); !errors.Is(err, sdk.ErrConflict) {
 			return err
@@ -334,7 +334,7 @@ func (j *Job) releaseClaim(it *shardState, r *shardRun) {
 			return c.withHandledTrigger(triggerTime{r.lastHandledTrigger, c.Lane}).withRunEnded(r.wasCut)
 		})
 		cancel()
-		if err == nil || errors.Is(err, ErrTaken) || errors.Is(err, sdk.ErrPermanent) {
+		if err == nil || errors.Is(err, errTaken) || errors.Is(err, sdk.ErrPermanent) {
 			return
 		}
 		j.recordCoordinatorResult(err)

@@ -143,7 +143,7 @@ func (h *History) validateChange(prev *History, n int) (*History, error) {
 	if n == 0 {
 		return nil, fmt.Errorf("%w: the change affects no subscription", ErrHistory)
 	}
-	if err := errors.Join(h.buildIndex(), h.Follows(prev)); err != nil {
+	if err := errors.Join(h.buildIndex(), h.follows(prev)); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrHistory, err)
 	}
 	return h, nil

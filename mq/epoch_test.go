@@ -48,7 +48,7 @@ func TestOpenAndClose(t *testing.T) {
 		t.Errorf("got %+v, %v", retired, err)
 	}
 	again, err := closed.Open(NewMark(), Entry{Service: "stock", Subscription: sub, Channel: "b"})
-	if err != nil || !again.IsOpen(sub) || again.Follows(open) != nil {
+	if err != nil || !again.IsOpen(sub) || again.follows(open) != nil {
 		t.Errorf("got %+v, %v", again, err)
 	}
 	doc, err := again.Document()

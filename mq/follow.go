@@ -167,12 +167,12 @@ func (f *Follower) applyDocument(doc string, read bool) {
 	defer f.saveHistory(doc)
 	before := f.history.Load()
 	h, err := ParseHistory(doc)
-	older := err == nil && h.isOlderThan(before) && before.Follows(h) == nil
+	older := err == nil && h.isOlderThan(before) && before.follows(h) == nil
 	if f.lagFilter.IsWithinGracePeriod(catalog.Migrations, older, read) {
 		return
 	}
 	if err == nil {
-		err = h.Follows(before)
+		err = h.follows(before)
 	}
 	if err == nil && h.isOlderThan(before) {
 		err = fmt.Errorf("%w: revision %d is older than the known revision %d", ErrRewritten, h.Revision, before.Revision)

@@ -17,7 +17,7 @@ func (f *Follower) restoreSavedHistory(doc string) {
 	text := f.savedDocuments().SavedTexts()[catalog.Migrations]
 	saved, savedErr := ParseHistory(text)
 	h, err := ParseHistory(doc)
-	if savedErr == nil && err == nil && h.isOlderThan(saved) && saved.Follows(h) == nil {
+	if savedErr == nil && err == nil && h.isOlderThan(saved) && saved.follows(h) == nil {
 		f.document = text
 		f.history.Store(saved)
 		f.notifySubscribers()

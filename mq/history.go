@@ -228,10 +228,10 @@ func (h *History) equal(o *History) bool {
 // Document returns the history as a document to publish.
 func (h *History) Document() (string, error) { return sdk.Render(h) }
 
-// Follows returns [ErrRewritten] unless h continues prev: all epochs of prev and their entries must
+// follows returns [ErrRewritten] unless h continues prev: all epochs of prev and their entries must
 // be unchanged in h. The publisher calls it before each publish, and every reader for each newer
 // history.
-func (h *History) Follows(prev *History) error {
+func (h *History) follows(prev *History) error {
 	if h.Epoch < prev.Epoch {
 		return fmt.Errorf("%w: epoch %d is older than the known epoch %d", ErrRewritten, h.Epoch, prev.Epoch)
 	}

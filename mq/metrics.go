@@ -9,8 +9,8 @@ import (
 
 // Attributes of the metrics.
 const (
-	AttrGroup   = attribute.Key("bluegreen.mq.group")   // name of the group on the broker
-	AttrOutcome = attribute.Key("bluegreen.mq.outcome") // owned, skipped or failed
+	attrGroup   = attribute.Key("bluegreen.mq.group")   // name of the group on the broker
+	attrOutcome = attribute.Key("bluegreen.mq.outcome") // owned, skipped or failed
 )
 
 // RegisterMetrics registers observable instruments. They read the runners at each collection and
@@ -79,7 +79,7 @@ func (m *instruments) create(meter metric.Meter) (err error) {
 func (m *instruments) observe(_ context.Context, o metric.Observer) error {
 	for _, r := range m.runners {
 		status := r.Status()
-		o.ObserveInt64(m.epoch, status.Epoch, metric.WithAttributes(AttrGroup.String(status.Group)))
+		o.ObserveInt64(m.epoch, status.Epoch, metric.WithAttributes(attrGroup.String(status.Group)))
 		for _, g := range status.Groups {
 			m.observeGroup(o, g)
 		}
@@ -88,9 +88,9 @@ func (m *instruments) observe(_ context.Context, o metric.Observer) error {
 }
 
 func (m *instruments) observeGroup(o metric.Observer, g GroupStatus) {
-	name := AttrGroup.String(g.Name)
+	name := attrGroup.String(g.Name)
 	for outcome, n := range map[string]int64{"owned": g.Stats.Owned, "skipped": g.Stats.Skipped, "failed": g.Stats.Failed} {
-		o.ObserveInt64(m.messages, n, metric.WithAttributes(name, AttrOutcome.String(outcome)))
+		o.ObserveInt64(m.messages, n, metric.WithAttributes(name, attrOutcome.String(outcome)))
 	}
 	group := metric.WithAttributes(name)
 	o.ObserveInt64(m.activeMessages, g.Stats.InFlight, group)

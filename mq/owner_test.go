@@ -115,11 +115,11 @@ func TestHistoryFollowsOnlyItsPredecessors(t *testing.T) {
 		list := genHistoryChain(t)
 		last := list[len(list)-1]
 		for i, h := range list {
-			if err := last.Follows(h); err != nil {
+			if err := last.follows(h); err != nil {
 				t.Fatalf("after epoch %d: %v", i, err)
 			}
 			if h.Epoch < last.Epoch {
-				if err := h.Follows(last); !errors.Is(err, ErrRewritten) {
+				if err := h.follows(last); !errors.Is(err, ErrRewritten) {
 					t.Fatalf("epoch %d after %d: %v, want %v", h.Epoch, last.Epoch, err, ErrRewritten)
 				}
 			}
@@ -129,7 +129,7 @@ func TestHistoryFollowsOnlyItsPredecessors(t *testing.T) {
 			t.Fatal(err)
 		}
 		back, err := ParseHistory(doc)
-		if err != nil || back.Follows(last) != nil || last.Follows(back) != nil {
+		if err != nil || back.follows(last) != nil || last.follows(back) != nil {
 			t.Fatalf("%v: not the same after a round trip:\n%s", err, doc)
 		}
 		forged := genRewrittenHistory(t, last)
@@ -137,7 +137,7 @@ func TestHistoryFollowsOnlyItsPredecessors(t *testing.T) {
 			return // not a valid history
 		}
 		next := genNextHistory(t, forged)
-		if err := next.Follows(last); !errors.Is(err, ErrRewritten) {
+		if err := next.follows(last); !errors.Is(err, ErrRewritten) {
 			t.Fatalf("%v, want %v\nbefore %+v\nafter %+v", err, ErrRewritten, last.Entries, next.Entries)
 		}
 	})
@@ -250,7 +250,7 @@ func FuzzParseHistory(f *testing.F) {
 			t.Fatal(err)
 		}
 		back, err := ParseHistory(text)
-		if err != nil || back.Follows(h) != nil || h.Follows(back) != nil {
+		if err != nil || back.follows(h) != nil || h.follows(back) != nil {
 			t.Errorf("%v: %q becomes %q", err, doc, text)
 		}
 	})

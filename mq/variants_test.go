@@ -54,7 +54,7 @@ func (v variant) histories(t *testing.T) (list [lastEpoch + 1]*History) {
 			t.Fatal(err)
 		}
 		if i > 0 && !v.rewritesHistory {
-			if err := h.Follows(list[i-1]); err != nil {
+			if err := h.follows(list[i-1]); err != nil {
 				t.Fatal(err)
 			}
 		}

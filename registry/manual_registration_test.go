@@ -145,7 +145,7 @@ func TestFollowErrors(t *testing.T) {
 		f := newFakeNaming()
 		big := manualInstance("order", 8080)
 		big.Metadata = map[string]string{"k": stringOfLength(1024)}
-		if _, err := Follow(b.client, f, []vo.RegisterInstanceParam{big}); !errors.Is(err, ErrRefused) {
+		if _, err := Follow(b.client, f, []vo.RegisterInstanceParam{big}); !errors.Is(err, errRefused) {
 			t.Errorf("too much metadata: %v, want ErrRefused", err)
 		}
 		if _, err := Follow(b.client, f, []vo.RegisterInstanceParam{manualInstance("order", 8080)}); err != nil {

@@ -24,9 +24,9 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// ErrRefused is returned if the server rejects a registration and a retry cannot help. The usual causes are
+// errRefused is returned if the server rejects a registration and a retry cannot help. The usual causes are
 // a wrong password, a missing permission, and metadata of more than 1024 characters.
-var ErrRefused = errors.New("refused by the registry")
+var errRefused = errors.New("refused by the registry")
 
 // Naming is a naming client whose registrations follow the traffic rules. All methods may be called
 // concurrently.
@@ -321,7 +321,7 @@ func (n *Naming) deregister(ctx context.Context, r *record) error {
 		})
 	}))
 	if refusal.ClassOf(err) != refusal.None {
-		err = fmt.Errorf("%w: %w", ErrRefused, err)
+		err = fmt.Errorf("%w: %w", errRefused, err)
 	}
 	if err != nil {
 		return fmt.Errorf("failed to deregister service %s: %w", r.service, err)

@@ -189,7 +189,7 @@ func TestRefusalIsAnError(t *testing.T) {
 	runWithFakeClock(t, channelWithShares(1, 1, sdk.Full, sdk.Full), func(b *testProcess) {
 		p := registerParam()
 		p.Metadata["methods"] = stringOfLength(1024)
-		if ok, err := b.naming.RegisterInstance(p); ok || !errors.Is(err, ErrRefused) {
+		if ok, err := b.naming.RegisterInstance(p); ok || !errors.Is(err, errRefused) {
 			t.Errorf("got %t, %v, want ErrRefused", ok, err)
 		}
 		p = registerParam()

@@ -52,7 +52,7 @@ func (n *Naming) register(r *record) (bool, error) {
 		}
 		ok, err = n.registerOnce(r)
 	}
-	if errors.Is(err, ErrRefused) {
+	if errors.Is(err, errRefused) {
 		n.log.Error("bluegreen: registration refused", "error", err)
 	}
 	return ok, err
@@ -63,7 +63,7 @@ func (n *Naming) register(r *record) (bool, error) {
 func (n *Naming) deferOrFailRegistration(r *record, err error, isStarting bool) error {
 	switch {
 	case refusal.ClassOf(err) == refusal.Final:
-		return fmt.Errorf("service %q: %w: %w", r.service, ErrRefused, err)
+		return fmt.Errorf("service %q: %w: %w", r.service, errRefused, err)
 	case refusal.IsRepeatable(err):
 		n.log.Warn("bluegreen: the registry refuses the registration for now; it will be retried", "service", r.service, "error", err)
 	case n.isUnreachableError(err):
@@ -88,7 +88,7 @@ func (n *Naming) recordAdmission(r *record, err error) {
 	case refusal.ClassOf(err) != refusal.Final:
 		n.admission.Postpone()
 	default:
-		err = fmt.Errorf("%s is not registered: %w: %w", r.service, ErrRefused, err)
+		err = fmt.Errorf("%s is not registered: %w: %w", r.service, errRefused, err)
 		n.mu.Lock()
 		isDeferred := r.isRegistrationPending
 		n.mu.Unlock()

@@ -127,7 +127,7 @@ func TestFinalRefusalFailsTheRegistration(t *testing.T) {
 	for _, refused := range []*refusal.Error{refusal.FromLogin(403, "wrong password"), refusal.FromAnswer(403, "authorization failed!")} {
 		runWithFakeClock(t, channelWithShares(1, 1, sdk.Full, sdk.Full), func(b *testProcess) {
 			b.refuseWith(refused)
-			if ok, err := b.naming.RegisterInstance(registerParam()); ok || !errors.Is(err, ErrRefused) || !errors.Is(err, refused) {
+			if ok, err := b.naming.RegisterInstance(registerParam()); ok || !errors.Is(err, errRefused) || !errors.Is(err, refused) {
 				t.Errorf("got %t, %v, want ErrRefused with %q", ok, err, refused)
 			}
 		})

@@ -11,7 +11,7 @@ import (
 // ErrSimplified.
 var (
 	ErrInstalled  = errors.New("rpc: Install was already called in this process")
-	ErrNoRegistry = errors.New("rpc: no registry given")
+	errNoRegistry = errors.New("rpc: no registry given")
 	ErrNotOwned   = errors.New("rpc: no registration has reached the SDK: look for an earlier error in the log; if there is none, start the SDK before dubbo-go, and give Install exactly the registry address that dubbo-go uses")
 	ErrSimplified = errors.New("rpc: a simplified registry drops the keys that carry the colour of an instance: set simplified: false")
 )

@@ -115,7 +115,7 @@ func WithRegistryOptions(opts ...registry.Option) Option {
 // bluegreen.WithoutAdapters to bluegreen.Start, and App.Tracer to Install.
 func Install(tracer *tracing.Tracer, registries []Registry, opts ...Option) (*Installed, error) {
 	if len(registries) == 0 {
-		return nil, ErrNoRegistry
+		return nil, errNoRegistry
 	}
 	cfg := config{}
 	for _, o := range opts {

@@ -130,8 +130,8 @@ const (
 
 var stageNames = [...]string{"out", "registered", "consuming", "full"}
 
-// ParseStage returns the stage with the name.
-func ParseStage(s string) (Stage, error) {
+// parseStage returns the stage with the name.
+func parseStage(s string) (Stage, error) {
 	for i, name := range stageNames {
 		if s == name {
 			return Stage(i), nil
@@ -153,7 +153,7 @@ func (s Stage) MarshalText() ([]byte, error) { return []byte(s.String()), nil }
 
 // UnmarshalText parses a stage's name.
 func (s *Stage) UnmarshalText(text []byte) error {
-	parsed, err := ParseStage(string(text))
+	parsed, err := parseStage(string(text))
 	if err != nil {
 		return err
 	}

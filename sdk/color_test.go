@@ -34,7 +34,7 @@ func TestStage(t *testing.T) {
 			t.Errorf("%v: %q reads as %v, %v", s, text, back, err)
 		}
 	}
-	if _, err := ParseStage("Full"); err == nil {
+	if _, err := parseStage("Full"); err == nil {
 		t.Error("a stage in another case must be refused")
 	}
 	if got := Stage(9).String(); got != "stage(9)" {

@@ -331,7 +331,7 @@ func (h *handler) singleHeaderValue(ctx context.Context, carrier string, values 
 	}
 	for _, v := range values[1:] {
 		if v != values[0] {
-			h.tracer.recordParseError(ctx, carrier, ErrDoubled)
+			h.tracer.recordParseError(ctx, carrier, errDoubled)
 			return ""
 		}
 	}

@@ -35,7 +35,7 @@ var (
 	ErrOrder   = message.DeclareError("carried.order", "tracing: channels are duplicated or out of order")
 	ErrColor   = message.DeclareError("carried.color", "tracing: unknown colour letter")
 	ErrVersion = message.DeclareError("carried.version", "tracing: the request's colour decisions use a newer format")
-	ErrDoubled = message.DeclareError("carried.doubled", "tracing: the request carries several different decisions") // reported by carriers, not by Parse
+	errDoubled = message.DeclareError("carried.doubled", "tracing: the request carries several different decisions") // reported by carriers, not by Parse
 )
 
 // Parse parses the text of a trail and appends its decisions to buf[:0]. It does not allocate if
@@ -261,7 +261,7 @@ func errorReason(err error) string {
 		return "color"
 	case errors.Is(err, ErrVersion):
 		return "version"
-	case errors.Is(err, ErrDoubled):
+	case errors.Is(err, errDoubled):
 		return "doubled"
 	}
 	return "syntax"

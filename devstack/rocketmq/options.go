@@ -168,9 +168,9 @@ func WithLogger(l *slog.Logger) Option {
 	})
 }
 
-// WithUnknownRequests sets a function that is called for every request that the server does not
+// withUnknownRequests sets a function that is called for every request that the server does not
 // implement. The server also logs these requests. The function may be called concurrently. By
 // default, RunT fails the test on such requests; pass a function that does nothing to allow them.
-func WithUnknownRequests(fn func(what string)) Option {
+func withUnknownRequests(fn func(what string)) Option {
 	return optionFunc(func(c config) config { c.onUnknownRequest = fn; return c })
 }

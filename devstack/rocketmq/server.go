@@ -52,7 +52,7 @@ func Start(opts ...Option) (*Server, error) {
 func RunT(t testing.TB, opts ...Option) *Server {
 	t.Helper()
 	s, err := Start(append([]Option{
-		WithUnknownRequests(func(what string) { t.Errorf("rocketmq: not implemented: %s", what) }),
+		withUnknownRequests(func(what string) { t.Errorf("rocketmq: not implemented: %s", what) }),
 	}, opts...)...)
 	if err != nil {
 		t.Fatal(err)

@@ -34,7 +34,7 @@ const (
 // and zstd, also with the length that the exporter writes before each compressed record. It decodes
 // one span at a time, and returns an error for a span of more than 4 MiB.
 //
-// The error wraps [ErrNoSpans] if the input contains objects, but none in these formats.
+// The error wraps [errNoSpans] if the input contains objects, but none in these formats.
 //
 // If the input is truncated, for example because its writer was killed, Read reads it up to the
 // end; the error then wraps [io.ErrUnexpectedEOF].
@@ -56,7 +56,7 @@ func Read(r io.Reader, each func(Span)) error {
 	case len(magic) == 8 && bytes.Equal(magic[lengthPrefixBytes:], zstdMagic):
 		return readZstd(&recordReader{input: in}, each)
 	case len(magic) > lengthPrefixBytes && magic[0] == 0 && magic[lengthPrefixBytes] == resourceSpansTag:
-		return ErrProtobuf
+		return errProtobuf
 	}
 	return ReadJSON(text.NewReader(in), each)
 }
@@ -83,8 +83,8 @@ func ReadJSON(r io.Reader, each func(Span)) error {
 	return d.formatError
 }
 
-// ErrNoSpans means that a file contains no traces in a format that [Read] supports.
-var ErrNoSpans = errors.New("unknown trace format: want OTLP JSON, or a trace as returned by Jaeger or Tempo")
+// errNoSpans means that a file contains no traces in a format that [Read] supports.
+var errNoSpans = errors.New("unknown trace format: want OTLP JSON, or a trace as returned by Jaeger or Tempo")
 
 // decoder reads spans from JSON.
 type decoder struct {
@@ -121,9 +121,9 @@ func (d *decoder) readObject() error {
 		return err
 	}
 	if d.objectCount++; isZipkin {
-		d.formatError = cmp.Or(d.formatError, fmt.Errorf("%w: this is Zipkin's format", ErrNoSpans))
+		d.formatError = cmp.Or(d.formatError, fmt.Errorf("%w: this is Zipkin's format", errNoSpans))
 	} else if !isKnown {
-		d.formatError = cmp.Or(d.formatError, ErrNoSpans)
+		d.formatError = cmp.Or(d.formatError, errNoSpans)
 	}
 	return nil
 }

@@ -11,8 +11,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/input/text"
 )
 
-// ErrProtobuf means that a file contains OTLP as protobuf.
-var ErrProtobuf = errors.New("the input is protobuf, not JSON: set format: json in the Collector's file exporter")
+// errProtobuf means that a file contains OTLP as protobuf.
+var errProtobuf = errors.New("the input is protobuf, not JSON: set format: json in the Collector's file exporter")
 
 var zstdMagic = []byte{0x28, 0xb5, 0x2f, 0xfd}
 

@@ -176,7 +176,7 @@ func TestPickFailsForEmptyColorWithPolicyFail(t *testing.T) {
 		_, call := s.Begin(context.Background())
 		defer call.End()
 		in, err := call.Pick()
-		if !errors.Is(err, ErrEmptyColor) {
+		if !errors.Is(err, errEmptyColor) {
 			t.Fatalf("picked %+v, %v, want ErrEmptyColor", in, err)
 		}
 		for _, word := range []string{"order", "checkout", "blue", "revision 1"} {

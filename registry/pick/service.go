@@ -24,10 +24,10 @@ import (
 var (
 	// ErrNoInstance is returned by [Call.Pick] if the service has no instance.
 	ErrNoInstance = errors.New("no instance")
-	// ErrEmptyColor is returned by [Call.Pick] if the decided colour has no live instance and the
+	// errEmptyColor is returned by [Call.Pick] if the decided colour has no live instance and the
 	// channel has whenEmpty: fail. The wrapping error contains the service, channel, colour and
 	// revision.
-	ErrEmptyColor = errors.New("the request's colour has no live instance")
+	errEmptyColor = errors.New("the request's colour has no live instance")
 )
 
 // Service is one service with the instances that this process sees. All methods may be called
@@ -181,7 +181,7 @@ func (c *Call) pickExcept(addresses []string) (model.Instance, error) {
 	if c.call != nil {
 		p := route.Pick(c.call, s.instanceList.Among(s.instanceList.All(), s.classify))
 		if d := p.Decision; d.Refused {
-			return model.Instance{}, fmt.Errorf("bluegreen: service %s, channel %s: colour %s, decided at revision %d: %w", p.Service, d.Channel, d.From, d.Revision, ErrEmptyColor)
+			return model.Instance{}, fmt.Errorf("bluegreen: service %s, channel %s: colour %s, decided at revision %d: %w", p.Service, d.Channel, d.From, d.Revision, errEmptyColor)
 		}
 		instances = p.Instances
 	}

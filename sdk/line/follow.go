@@ -102,10 +102,10 @@ func (f *Follower) Line() *Line {
 	return nil
 }
 
-// Loaded blocks until there is a line to follow. If the source has answered without a valid line,
+// loaded blocks until there is a line to follow. If the source has answered without a valid line,
 // Loaded does not wait but returns an error. The error wraps [ErrNoLine] if the line does not
 // exist.
-func (f *Follower) Loaded(ctx context.Context) error {
+func (f *Follower) loaded(ctx context.Context) error {
 	for f.chooser.Load() == nil {
 		f.mu.Lock()
 		isLoaded := f.chooser.Load() != nil // changed signals only what happens from now on

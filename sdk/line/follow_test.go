@@ -389,7 +389,7 @@ func TestLoadedSeesALineThatArrivesDuringItsCheck(t *testing.T) {
 		f := &Follower{name: "spark", changed: make(chan struct{})}
 		result := make(chan error)
 		f.mu.Lock()
-		go func() { result <- f.Loaded(ctx) }()
+		go func() { result <- f.loaded(ctx) }()
 		for !isWaitingForLock("(*Follower).Loaded") { // synctest.Wait does not return while a goroutine waits for a lock
 			runtime.Gosched()
 		}

@@ -50,7 +50,7 @@ func (u *Unit) End() {
 func (f *Follower) Begin(ctx context.Context, attributes sdk.Attributes) (*Unit, error) {
 	request := sdk.Request{Seed: sdk.Seed(rand.Uint32()), Attributes: attributes, Now: time.Now}
 	for {
-		if err := f.Loaded(ctx); err != nil {
+		if err := f.loaded(ctx); err != nil {
 			return nil, err
 		}
 		now := f.chooser.Load()
@@ -83,15 +83,15 @@ func (f *Follower) newUnit(set *Set, choice Choice) *Unit {
 	return &Unit{Choice: choice, values: set.Values, bootID: f.client.Identity().Boot, follower: f}
 }
 
-// ByPin is the reason of a resumed unit.
-const ByPin sdk.Reason = "pin"
+// byPin is the reason of a resumed unit.
+const byPin sdk.Reason = "pin"
 
 // Resume continues units of processes that have ended. It takes the pins of these units and
 // returns the units in the same order, each with its old set. Pass all pins of an ended process
 // in one call: after that, the process counts as having no units left. If a set was removed, the
 // error wraps [ErrNoSet] and no unit is resumed.
 func (f *Follower) Resume(ctx context.Context, pins ...string) ([]*Unit, error) {
-	if err := f.Loaded(ctx); err != nil {
+	if err := f.loaded(ctx); err != nil {
 		return nil, err
 	}
 	var names, boots []string
@@ -138,7 +138,7 @@ func (f *Follower) resume(names, boots []string, errs []error) ([]*Unit, error) 
 	}
 	units := make([]*Unit, len(names))
 	for i, name := range names {
-		units[i] = f.newUnit(l.Set(name), Choice{name, ByPin, l.Revision})
+		units[i] = f.newUnit(l.Set(name), Choice{name, byPin, l.Revision})
 	}
 	for _, name := range names {
 		f.usage.usableSets[name] = true

@@ -51,7 +51,7 @@ func Decide(s Situation) Decision {
 	case last.State.Status == record.Aborted && len(next) > 0:
 		return begin
 	case last.State.Status == record.Aborted:
-		if !t.hasRejectionOf(last) && !last.IsGoingBack() && last.acceptsInput(record.GiveUp) { // otherwise it may be retried
+		if !t.hasRejectionOf(last) && !last.isGoingBack() && last.acceptsInput(record.GiveUp) { // otherwise it may be retried
 			return Decision{Input: record.GiveUp}
 		}
 	case !last.isNewCodeAccepted() && !last.State.IsRollback():
@@ -72,7 +72,7 @@ func Decide(s Situation) Decision {
 func (t Table) decideBeforeAcceptance(last *Progress) Decision {
 	lowest, running := t.ranksOf(last)
 	members, hasFailed := t.Select(func(s Service) bool { return s.IsMember }), last.State.Status == record.Failed
-	if last.IsGoingBack() { // the new code has no users, and only a fix cannot wait
+	if last.isGoingBack() { // the new code has no users, and only a fix cannot wait
 		members, running = nil, rankFix
 	}
 	stopping := members.Select(func(s Service) bool {

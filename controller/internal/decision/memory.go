@@ -33,7 +33,7 @@ func (m Memory) Follow(last *Progress, blame func() Blame) Memory {
 	case !last.IsTakenBack(): // an operator may have retried it
 		m.RevertedRelease, m.InterruptedRelease = "", ""
 		m = m.forget(func(c v1alpha1.RejectedChange) bool { return c.Release == last.Plan.Release })
-	case !m.HasInterrupted(last) && m.RevertedRelease != last.Plan.Release && !m.Rejected.HasRelease(last.Plan.Release):
+	case !m.hasInterrupted(last) && m.RevertedRelease != last.Plan.Release && !m.Rejected.hasRelease(last.Plan.Release):
 		m = m.reject(last, blame())
 	}
 	if !last.isAccepted() {
@@ -67,8 +67,8 @@ func (m Memory) forget(hasEnded func(v1alpha1.RejectedChange) bool) Memory {
 	return m
 }
 
-// HasInterrupted reports whether the controller has taken the release back because templates have changed.
-func (m Memory) HasInterrupted(p *Progress) bool {
+// hasInterrupted reports whether the controller has taken the release back because templates have changed.
+func (m Memory) hasInterrupted(p *Progress) bool {
 	return p.IsTakenBack() && m.InterruptedRelease == p.Plan.Release
 }
 
@@ -81,7 +81,7 @@ func (m Memory) Collect(s Situation) Memory {
 		return slices.Contains(m.Rejected, c) || c.Version == "" && !s.awaitsReturnOf(c.Service) || c.Cause != "" && c.Cause != c.Service
 	})
 	m.RejectedEarlier = m.RejectedEarlier[max(0, len(m.RejectedEarlier)-maxRejectedEarlier):]
-	if s.Last.IsTakenBack() && !m.Rejected.HasRelease(s.Last.Plan.Release) {
+	if s.Last.IsTakenBack() && !m.Rejected.hasRelease(s.Last.Plan.Release) {
 		m.RevertedRelease = s.Last.Plan.Release
 	}
 	return m

@@ -65,7 +65,7 @@ func (s Situation) nextChanges(t Table) Table {
 		return nil
 	case highest == rankFix:
 		return changes
-	case highest == rankOrdinary && s.Memory.HasInterrupted(s.Last):
+	case highest == rankOrdinary && s.Memory.hasInterrupted(s.Last):
 		// Other services get their turn only when no member is left. So each further replacement has fewer
 		// services that can interrupt it.
 		changes = changes.prefer(func(c Service) bool { return !c.isWithdrawn || c.Interruptions < leavesAfter })

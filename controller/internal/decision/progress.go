@@ -87,8 +87,8 @@ func (p *Progress) IsAborted() bool {
 	return p.State.Status == record.Aborting || p.State.Status == record.Aborted
 }
 
-// IsGoingBack reports whether the release restores the old code, or has restored it.
-func (p *Progress) IsGoingBack() bool { return p.State.ReturnsFirstColor() || p.State.IsRollback() }
+// isGoingBack reports whether the release restores the old code, or has restored it.
+func (p *Progress) isGoingBack() bool { return p.State.ReturnsFirstColor() || p.State.IsRollback() }
 
 // isNewCodeAccepted reports whether the new code has passed its verification.
 func (p *Progress) isNewCodeAccepted() bool {

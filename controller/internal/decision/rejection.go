@@ -12,7 +12,7 @@ type Rejections []v1alpha1.RejectedChange
 
 // IsTakenBack reports whether the release leaves its new code, or has left it. p may be nil.
 func (p *Progress) IsTakenBack() bool {
-	return p != nil && !p.State.IsAbandoned && (p.IsAborted() || p.IsGoingBack() || p.State.Status == record.GivenUp)
+	return p != nil && !p.State.IsAbandoned && (p.IsAborted() || p.isGoingBack() || p.State.Status == record.GivenUp)
 }
 
 // Blame says why a release was taken back.
@@ -50,8 +50,8 @@ func (r Rejections) Without(release string) Rejections {
 	return slices.DeleteFunc(slices.Clone(r), func(c v1alpha1.RejectedChange) bool { return c.Release == release })
 }
 
-// HasRelease reports whether the list has a change of the release.
-func (r Rejections) HasRelease(release string) bool {
+// hasRelease reports whether the list has a change of the release.
+func (r Rejections) hasRelease(release string) bool {
 	return slices.ContainsFunc(r, func(c v1alpha1.RejectedChange) bool { return c.Release == release })
 }
 

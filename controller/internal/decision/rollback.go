@@ -109,7 +109,7 @@ func (m Memory) reject(p *Progress, blame Blame) Memory {
 // If the release replaces one that has failed, BeforeRelease rejects the reverted versions, so that their services
 // keep returning to the old ones.
 func (m Memory) BeforeRelease(next Code, last *Progress, reason string) Memory {
-	if !m.HasInterrupted(last) || !last.State.RestoresSecondColor() || last.State.Status != record.Failed {
+	if !m.hasInterrupted(last) || !last.State.RestoresSecondColor() || last.State.Status != record.Failed {
 		return m
 	}
 	pushedAgain := slices.DeleteFunc(last.Members(), func(service string) bool { return next[service] == last.Old()[service] })

@@ -246,7 +246,7 @@ func (c *teams) advance(namesCause bool) {
 	c.recordOutages()
 	c.execute(step)
 	c.checkShares(before)
-	if p.advance(); !wasAccepted && p.isNewCodeAccepted() && !p.IsGoingBack() {
+	if p.advance(); !wasAccepted && p.isNewCodeAccepted() && !p.isGoingBack() {
 		c.logf("accepted")
 		c.noteAcceptance()
 	}

@@ -15,14 +15,14 @@ const (
 	WriteBatch      = "batch"
 )
 
-// JournalLimit is the maximum length of a journal. When a journal is full, its older half is
+// journalLimit is the maximum length of a journal. When a journal is full, its older half is
 // dropped.
-const JournalLimit = 50_000
+const journalLimit = 50_000
 
 // appendBounded appends an entry to a journal.
 func appendBounded[T any](journal []T, entry T) []T {
-	if len(journal) >= JournalLimit {
-		journal = append(make([]T, 0, JournalLimit), journal[JournalLimit/2:]...)
+	if len(journal) >= journalLimit {
+		journal = append(make([]T, 0, journalLimit), journal[journalLimit/2:]...)
 	}
 	return append(journal, entry)
 }

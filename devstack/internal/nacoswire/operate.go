@@ -89,7 +89,7 @@ func (s *Server) Restart(down time.Duration) error {
 	s.lifecycleMu.Lock()
 	defer s.lifecycleMu.Unlock()
 	if s.ctx.Err() != nil {
-		return ErrClosed
+		return errClosed
 	}
 	s.setListenersRefusing(true)
 	s.closeAllConns()
@@ -98,7 +98,7 @@ func (s *Server) Restart(down time.Duration) error {
 	select {
 	case <-timer.C:
 	case <-s.ctx.Done():
-		return ErrClosed
+		return errClosed
 	}
 	s.setListenersRefusing(s.isRefusing)
 	return nil

@@ -20,8 +20,8 @@ import (
 // maxMessageSize is the maximum size of a gRPC message, as in Nacos.
 const maxMessageSize = 10 << 20
 
-// ErrClosed is returned by operations on a closed server.
-var ErrClosed = errors.New("the development Nacos is closed")
+// errClosed is returned by operations on a closed server.
+var errClosed = errors.New("the development Nacos is closed")
 
 // Options configures a server.
 type Options struct {

@@ -253,8 +253,8 @@ func TestCloseEndsEverything(t *testing.T) {
 		<-c.streamEnded
 		_ = c.conn.Close() // otherwise the client may try to connect again
 	}
-	if err := s.Restart(0); err != ErrClosed { //nolint:errorlint // the value itself is promised
-		t.Errorf("restart after close: got %v, want %v", err, ErrClosed)
+	if err := s.Restart(0); err != errClosed { //nolint:errorlint // the value itself is promised
+		t.Errorf("restart after close: got %v, want %v", err, errClosed)
 	}
 	if c, err := net.Dial("tcp", s.GRPCAddr()); err == nil {
 		_ = c.Close()

@@ -59,7 +59,7 @@ func CheckConverged(doc Document, rep *sdk.Report) (b Blocker, blocks bool) {
 	case c.Revision < doc.Revision:
 		return NewBlocker(id, KindBehind, appendProblems(msgAtRevision.New(c.Revision), rep)), true
 	case len(c.Blind) > 0:
-		return NewBlocker(id, KindBlind, append([]message.Message{DescribeReportedReasons(c.Blind)}, describeReportedEdit(rep)...)...), true
+		return NewBlocker(id, KindBlind, append([]message.Message{describeReportedReasons(c.Blind)}, describeReportedEdit(rep)...)...), true
 	}
 	return NewBlocker(id, KindBehind, appendProblems(msgNotConverged.New(rep.Origin), rep)), true
 }

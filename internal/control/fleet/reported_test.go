@@ -28,7 +28,7 @@ func TestReportedReasonsGetCodesAndKeepTheirText(t *testing.T) {
 		"job: settle: a shard is pending":    "",
 		"100% of a custom part":              "",
 	} {
-		if got := DescribeReportedReasons([]string{text}); got.Code() != want || got.String() != text {
+		if got := describeReportedReasons([]string{text}); got.Code() != want || got.String() != text {
 			t.Errorf("%q: got %q with code %q, want code %q", text, got, got.Code(), want)
 		}
 	}
@@ -36,7 +36,7 @@ func TestReportedReasonsGetCodesAndKeepTheirText(t *testing.T) {
 
 func TestReportedReasonsAreTranslatedOneByOne(t *testing.T) {
 	formats := map[string]string{"enumeration": "%s、%s", "reported.group-not-left": "还没有退出 %s"}
-	got, _ := DescribeReportedReasons(strings.Split("order/blue,mq: order not left", ",")).Translate(formats)
+	got, _ := describeReportedReasons(strings.Split("order/blue,mq: order not left", ",")).Translate(formats)
 	if want := "order/blue、还没有退出 order"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}

@@ -15,10 +15,10 @@ import (
 
 // The headers of a request.
 const (
-	HeaderID        = "Bluegreen-Id"        // the message's ID
-	HeaderEvent     = "Bluegreen-Event"     // the message's event
-	HeaderTimestamp = "Bluegreen-Timestamp" // Unix time in seconds of the signature
-	HeaderSignature = "Bluegreen-Signature" // sha256=HEX
+	headerID        = "Bluegreen-Id"        // the message's ID
+	headerEvent     = "Bluegreen-Event"     // the message's event
+	headerTimestamp = "Bluegreen-Timestamp" // Unix time in seconds of the signature
+	headerSignature = "Bluegreen-Signature" // sha256=HEX
 )
 
 // Message is the body of a request in the format [plan.JSON], and the content of a chat message.
@@ -67,8 +67,8 @@ type Message struct {
 	IsUnstored bool `json:"unstored,omitempty"`
 }
 
-// ErrSignature is wrapped by the errors of [Verify].
-var ErrSignature = errors.New("the signature is not valid")
+// errSignature is wrapped by the errors of [Verify].
+var errSignature = errors.New("the signature is not valid")
 
 // sign returns the signature of a body that is sent at a time. It is the HMAC-SHA256 of the
 // timestamp, a dot and the body.
@@ -81,18 +81,18 @@ func sign(secret, timestamp string, body []byte) string {
 
 // Verify checks the signature of a received request with its complete body. It rejects a request if
 // the time of the signature differs from now by more than maxAge, so that a recorded request cannot
-// be replayed later. The error wraps [ErrSignature].
+// be replayed later. The error wraps [errSignature].
 func Verify(secret string, header http.Header, body []byte, now time.Time, maxAge time.Duration) error {
-	stamp := header.Get(HeaderTimestamp)
+	stamp := header.Get(headerTimestamp)
 	seconds, err := strconv.ParseInt(stamp, 10, 64)
 	if err != nil {
-		return fmt.Errorf("%w: %s is %q, want Unix seconds", ErrSignature, HeaderTimestamp, stamp)
+		return fmt.Errorf("%w: %s is %q, want Unix seconds", errSignature, headerTimestamp, stamp)
 	}
 	if age := now.Sub(time.Unix(seconds, 0)); age.Abs() > maxAge {
-		return fmt.Errorf("%w: the message was signed %s ago; the limit is %s", ErrSignature, age, maxAge)
+		return fmt.Errorf("%w: the message was signed %s ago; the limit is %s", errSignature, age, maxAge)
 	}
-	if !hmac.Equal([]byte(header.Get(HeaderSignature)), []byte(sign(secret, stamp, body))) {
-		return ErrSignature
+	if !hmac.Equal([]byte(header.Get(headerSignature)), []byte(sign(secret, stamp, body))) {
+		return errSignature
 	}
 	return nil
 }

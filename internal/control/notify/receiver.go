@@ -100,12 +100,12 @@ func (h *receiver) newRequest(ctx context.Context, m Message, now time.Time) (*h
 	}
 	req.Header = h.header.Clone()
 	req.Header.Set("Content-Type", "application/json")
-	req.Header.Set(HeaderID, m.ID)
-	req.Header.Set(HeaderEvent, string(m.Event))
+	req.Header.Set(headerID, m.ID)
+	req.Header.Set(headerEvent, string(m.Event))
 	if h.secret != "" && h.chatService == nil {
 		stamp := strconv.FormatInt(now.Unix(), 10)
-		req.Header.Set(HeaderTimestamp, stamp)
-		req.Header.Set(HeaderSignature, sign(h.secret, stamp, body))
+		req.Header.Set(headerTimestamp, stamp)
+		req.Header.Set(headerSignature, sign(h.secret, stamp, body))
 	}
 	return req, nil
 }

@@ -27,7 +27,7 @@ type fakeNetwork struct {
 
 func (w *fakeNetwork) RoundTrip(r *http.Request) (*http.Response, error) {
 	w.mu.Lock()
-	key := r.URL.Host + " " + r.Header.Get(HeaderEvent)
+	key := r.URL.Host + " " + r.Header.Get(headerEvent)
 	w.attemptCounts[key]++
 	w.receivedRequests = append(w.receivedRequests, fmt.Sprintf("%s #%d", key, w.attemptCounts[key]))
 	answer := w.handlerByHost[r.URL.Host]
@@ -196,7 +196,7 @@ func TestVerifyAcceptsOnlyTheSignedRequest(t *testing.T) {
 	s.Send(newMessage(plan.GateFailed))
 	s.Close(t.Context())
 	var m Message
-	if err := json.Unmarshal(body, &m); err != nil || m.Event != plan.GateFailed || header.Get("Authorization") != "Bearer x" || header.Get(HeaderID) != m.ID {
+	if err := json.Unmarshal(body, &m); err != nil || m.Event != plan.GateFailed || header.Get("Authorization") != "Bearer x" || header.Get(headerID) != m.ID {
 		t.Errorf("got %s with %v: %v", body, header, err)
 	}
 	now := time.Now()
@@ -215,7 +215,7 @@ func TestVerifyAcceptsOnlyTheSignedRequest(t *testing.T) {
 		{"without headers", "s3cret", http.Header{}, string(body), now, false},
 	}
 	for _, tt := range tests {
-		if err := Verify(tt.secret, tt.header, []byte(tt.body), tt.now, 5*time.Minute); (err == nil) != tt.ok || err != nil && !errors.Is(err, ErrSignature) {
+		if err := Verify(tt.secret, tt.header, []byte(tt.body), tt.now, 5*time.Minute); (err == nil) != tt.ok || err != nil && !errors.Is(err, errSignature) {
 			t.Errorf("%s: got %v, want good %v", tt.name, err, tt.ok)
 		}
 	}

@@ -134,7 +134,7 @@ type optionalCondition interface {
 func defaultGates() []Gate {
 	return []Gate{
 		{Name: HeadroomName, Headroom: &Headroom{}, NoData: Pass, isDefault: true},
-		{Name: SplitName, Split: &Split{}, Patience: SplitHold, NoData: Pass, NoAnswer: Pass, isDefault: true},
+		{Name: SplitName, Split: &Split{}, Patience: splitHold, NoData: Pass, NoAnswer: Pass, isDefault: true},
 		{Name: HealthName, Health: &Health{}, isDefault: true},
 	}
 }

@@ -2,13 +2,13 @@ package plan
 
 import "time"
 
-// SplitHold is the minimum hold time of a step in which the split can be measured. Processes
+// splitHold is the minimum hold time of a step in which the split can be measured. Processes
 // measure for 5 s and report within 5 s more.
-const SplitHold = 15 * time.Second
+const splitHold = 15 * time.Second
 
 // Split limits the difference between the measured and the published share of a step. A plan
 // without such a gate has one with the defaults, named [SplitName], in steps that are held for
-// [SplitHold] or longer.
+// [splitHold] or longer.
 type Split struct {
 	// Off disables the gate.
 	Off bool `yaml:"off,omitempty" json:"off,omitempty"`
@@ -34,5 +34,5 @@ func (*Split) defaultPhases() []Phase      { return phasesWithGates }
 func (s *Split) isOff() bool               { return s.Off }
 
 func (*Split) checkSchedule(g *Gate, s *Step, isFirst bool) gateSchedule {
-	return gateSchedule{checkBeforeStep: g.Before && isFirst, checkDuringHold: s.Kind == Share && (s.Hold >= SplitHold || !g.isDefault)}
+	return gateSchedule{checkBeforeStep: g.Before && isFirst, checkDuringHold: s.Kind == Share && (s.Hold >= splitHold || !g.isDefault)}
 }

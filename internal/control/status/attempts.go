@@ -23,7 +23,7 @@ type Attempt struct {
 // AddAttempts adds the result of [release.Runner.EarlierAttempts] to the report.
 func (r *Report) AddAttempts(earlier []*record.Record) {
 	for _, rec := range earlier {
-		own := NewReport(rec)
+		own := newReport(rec)
 		a := Attempt{Summary: own.Summary, Cause: own.Cause}
 		if !rec.State.Over() {
 			a.Stopped = rec.State.Status

@@ -40,7 +40,7 @@ type Report struct {
 // ReadReport returns the report of a release. If the release has not ended, the report has the present counts of its
 // requests and the present suspicion, as the status has. The record stores those only with its next change.
 func ReadReport(ctx context.Context, s *store.Store, rec *record.Record) *Report {
-	r := NewReport(rec)
+	r := newReport(rec)
 	if rec.State.Over() {
 		return r
 	}
@@ -51,8 +51,8 @@ func ReadReport(ctx context.Context, s *store.Store, rec *record.Record) *Report
 	return r
 }
 
-// NewReport returns the report of a release from its record alone.
-func NewReport(rec *record.Record) *Report {
+// newReport returns the report of a release from its record alone.
+func newReport(rec *record.Record) *Report {
 	r := &Report{
 		Summary: rec.Summary(), Facts: rec.Facts, Channel: rec.Channel, Verdict: rec.LastVerdict().String(),
 		Log: slices.Clone(rec.Log), Times: rec.Times(), Plan: outbound.RedactURLs(rec.Plan), deadLetterText: rec.DeadLetterText(),

@@ -28,12 +28,12 @@ func belongsInBackup(id string) bool {
 // that the result never replaces a better backup.
 func (s *Store) Backup(ctx context.Context) (map[string]string, error) {
 	reports, _ := s.backend.Agents(ctx) // a backup does not depend on them
-	lost, err := FindAllLostDocuments(ctx, s, reports)
+	lost, err := findAllLostDocuments(ctx, s, reports)
 	if err != nil {
 		return nil, err
 	}
 	if len(lost) > 0 {
-		return nil, fmt.Errorf("%w: %s; %s", ErrRevisionLost, strings.Join(slices.Sorted(maps.Keys(lost)), ", "), obstacleRestore.New())
+		return nil, fmt.Errorf("%w: %s; %s", errRevisionLost, strings.Join(slices.Sorted(maps.Keys(lost)), ", "), obstacleRestore.New())
 	}
 	for range documents.MaxAttempts {
 		before, err := s.Documents().Load(ctx, catalog.Index)

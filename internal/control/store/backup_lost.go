@@ -9,8 +9,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// ErrRevisionLost means that processes follow a newer revision of a document than the backend has.
-var ErrRevisionLost = message.Declare("backup.revision-lost", "processes follow a revision that Nacos has lost").NewError()
+// errRevisionLost means that processes follow a newer revision of a document than the backend has.
+var errRevisionLost = message.Declare("backup.revision-lost", "processes follow a revision that Nacos has lost").NewError()
 
 // findLostDocuments describes the documents of which the backend lacks the revision that processes
 // follow, by ID. The reports must have been read before the call.
@@ -33,28 +33,28 @@ func findLostDocuments(ctx context.Context, s *Store, reports []sdk.Report, isWa
 	return lost, nil
 }
 
-// FindAllLostDocuments describes all lost documents by ID. The reports must have been read before the call.
-func FindAllLostDocuments(ctx context.Context, s *Store, reports []sdk.Report) (map[string]message.Message, error) {
+// findAllLostDocuments describes all lost documents by ID. The reports must have been read before the call.
+func findAllLostDocuments(ctx context.Context, s *Store, reports []sdk.Report) (map[string]message.Message, error) {
 	return findLostDocuments(ctx, s, reports, func(string) bool { return true })
 }
 
-// CheckLost returns an error that wraps [ErrRevisionLost] if processes follow a revision of the channel
+// CheckLost returns an error that wraps [errRevisionLost] if processes follow a revision of the channel
 // that the backend lacks. Store.CheckLost has the details.
 func (s *Store) CheckLost(ctx context.Context, channel string) error {
 	id := sdk.ChannelDataID(channel)
 	reports, _ := s.backend.Agents(ctx)
 	if lost, _ := findLostDocuments(ctx, s, reports, func(other string) bool { return other == id }); len(lost) > 0 {
-		return textLostRevision.NewError(ErrRevisionLost, lost[id], obstacleRestore.New())
+		return textLostRevision.NewError(errRevisionLost, lost[id], obstacleRestore.New())
 	}
 	return nil
 }
 
-// RefuseLostChannel returns an error if processes offer the lost document of a channel. A new, idle channel
+// refuseLostChannel returns an error if processes offer the lost document of a channel. A new, idle channel
 // with that name would end its release at once.
-func RefuseLostChannel(ctx context.Context, s *Store, channel string) error {
+func refuseLostChannel(ctx context.Context, s *Store, channel string) error {
 	reports, _ := s.backend.Agents(ctx) // the search for the highest revision warns of the error
 	if recovery.CollectEvidence(reports).DocumentCopies[sdk.ChannelDataID(channel)] == "" {
 		return nil
 	}
-	return textChannelLost.NewError(channel, ErrRevisionLost, obstacleRestore.New())
+	return textChannelLost.NewError(channel, errRevisionLost, obstacleRestore.New())
 }

@@ -37,7 +37,7 @@ func (s *Store) Repair(ctx context.Context, channel string) (Doc, error) {
 	if err != nil {
 		return Doc{}, err
 	}
-	above, err := HighestRevision(ctx, s, channel, text)
+	above, err := highestRevision(ctx, s, channel, text)
 	if err != nil {
 		return Doc{}, err
 	}
@@ -49,11 +49,11 @@ func (s *Store) Repair(ctx context.Context, channel string) (Doc, error) {
 		return Doc{}, err
 	}
 	if next.IsActive() {
-		if err := s.ClaimServices(ctx, next); err != nil {
+		if err := s.claimServices(ctx, next); err != nil {
 			return Doc{}, err
 		}
 	}
-	doc, err := s.PublishChannel(ctx, next, text, noteRepair.New())
+	doc, err := s.publishChannel(ctx, next, text, noteRepair.New())
 	if err != nil {
 		return doc, err
 	}
@@ -64,9 +64,9 @@ func (s *Store) Repair(ctx context.Context, channel string) (Doc, error) {
 	return doc, err
 }
 
-// HighestRevision returns the highest revision of the channel in its document (which may be
+// highestRevision returns the highest revision of the channel in its document (which may be
 // broken), the index, the history and the process reports.
-func HighestRevision(ctx context.Context, s *Store, channel, text string) (int64, error) {
+func highestRevision(ctx context.Context, s *Store, channel, text string) (int64, error) {
 	top := int64(0)
 	if ch, err := sdk.ParseChannel(text); err == nil {
 		top = ch.Revision

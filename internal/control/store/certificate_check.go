@@ -67,16 +67,16 @@ func (s *Store) Certificate(ctx context.Context, channel string, color sdk.Color
 	if err != nil && len(reports) == 0 {
 		return nil, err
 	}
-	return CheckCertificate(ctx, s, doc, color, reports)
+	return checkCertificate(ctx, s, doc, color, reports)
 }
 
-// CheckCertificate does the work of Store.Certificate with reports that the caller has already
+// checkCertificate does the work of Store.Certificate with reports that the caller has already
 // read.
-func CheckCertificate(ctx context.Context, s *Store, doc Doc, color sdk.Color, reports []sdk.Report) (*Certificate, error) {
+func checkCertificate(ctx context.Context, s *Store, doc Doc, color sdk.Color, reports []sdk.Report) (*Certificate, error) {
 	if doc.StageOf(color) != sdk.Out {
 		return nil, nil
 	}
-	c, err := LastCertificate(ctx, s, doc.Name, color)
+	c, err := lastCertificate(ctx, s, doc.Name, color)
 	if err != nil || c == nil {
 		return nil, err
 	}
@@ -84,7 +84,7 @@ func CheckCertificate(ctx context.Context, s *Store, doc Doc, color sdk.Color, r
 		return nil, err // the colour was in since then: the certificate is outdated
 	}
 	if c.Revoked == nil {
-		why := RevocationReasons(c, doc.Channel, reports)
+		why := revocationReasons(c, doc.Channel, reports)
 		if len(why) == 0 {
 			return c, nil
 		}
@@ -93,13 +93,13 @@ func CheckCertificate(ctx context.Context, s *Store, doc Doc, color sdk.Color, r
 		if err := saveCertificate(ctx, s, c); err != nil {
 			s.settings.Warn(doc.Name, message.OfError(err))
 		}
-		s.settings.Emit(Revoked{Certificate: c})
+		s.settings.emit(Revoked{Certificate: c})
 	}
-	return c, NewRevokedError(doc.Name, color, c.Revoked.Why)
+	return c, newRevokedError(doc.Name, color, c.Revoked.Why)
 }
 
-// LastCertificate reads the last certificate of a colour, valid or not.
-func LastCertificate(ctx context.Context, s *Store, channel string, color sdk.Color) (*Certificate, error) {
+// lastCertificate reads the last certificate of a colour, valid or not.
+func lastCertificate(ctx context.Context, s *Store, channel string, color sdk.Color) (*Certificate, error) {
 	text, err := s.Documents().Load(ctx, certificateID(channel, color))
 	if err != nil || text == "" {
 		return nil, err
@@ -135,11 +135,11 @@ func wasColorReopened(ctx context.Context, s *Store, doc Doc, c *Certificate) (b
 	return c.Revision > doc.Revision, nil
 }
 
-// RevocationReasons returns the reasons to revoke a certificate: processes of the colour that have started
+// revocationReasons returns the reasons to revoke a certificate: processes of the colour that have started
 // work since, have work in flight, or run consumer groups or jobs again. A process that was
 // restarted must not have started any work. For a withdrawn colour, only new work of a process that was
 // certified as idle counts. RevocationReasons is pure and does not use a clock.
-func RevocationReasons(c *Certificate, ch *sdk.Channel, reports []sdk.Report) []fleet.Blocker {
+func revocationReasons(c *Certificate, ch *sdk.Channel, reports []sdk.Report) []fleet.Blocker {
 	before := map[string]certificate.StartCounts{}
 	for _, e := range c.Roster {
 		if e.Abandoned {
@@ -199,8 +199,8 @@ func countCertifiedProcesses(c *Certificate) map[string]int {
 	return count
 }
 
-// CertifiedBootIDs returns the boot ids of the colour's own processes. It returns an empty map if c is nil.
-func CertifiedBootIDs(c *Certificate) map[string]bool {
+// certifiedBootIDs returns the boot ids of the colour's own processes. It returns an empty map if c is nil.
+func certifiedBootIDs(c *Certificate) map[string]bool {
 	own := map[string]bool{}
 	if c == nil {
 		return own

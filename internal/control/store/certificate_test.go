@@ -136,7 +136,7 @@ func TestRevocationReasonsNameProcessesWithNewWork(t *testing.T) {
 	}
 	for _, tt := range tests {
 		var got fleet.BlockerKind
-		if why := RevocationReasons(cert, ch, []sdk.Report{tt.rep}); len(why) > 0 {
+		if why := revocationReasons(cert, ch, []sdk.Report{tt.rep}); len(why) > 0 {
 			got = why[0].Kind
 		}
 		if got != tt.want {

@@ -23,13 +23,13 @@ func (s *Store) Certify(ctx context.Context, channel string, color sdk.Color) (*
 	if err := transition.CheckActive(op.Doc.Channel, color); err != nil {
 		return nil, err
 	}
-	return newDrain(op, color).Certify(ctx)
+	return newDrain(op, color).certify(ctx)
 }
 
-// Certify does the last step of a close. It waits until all processes have converged with the
+// certify does the last step of a close. It waits until all processes have converged with the
 // colour out, and until no work has started on the colour for the quiet time. A new round of
 // reports must confirm this.
-func (d *drain) Certify(ctx context.Context) (*Certificate, error) {
+func (d *drain) certify(ctx context.Context) (*Certificate, error) {
 	op, color := d.op, d.color
 	if op.Doc.Stage.Of(color) != sdk.Out {
 		return nil, textNotDeployable.NewError(op.Doc.Name, message.Color(color), op.Doc.Stage.Of(color), ErrNotDrained)
@@ -39,7 +39,7 @@ func (d *drain) Certify(ctx context.Context) (*Certificate, error) {
 	}
 	out, elapsed := op.Doc.Revision, op.Storage.Documents().StartStopwatch()
 	own := fleet.MatchColor(op.Doc.Channel, color)
-	if err := op.AwaitConverged(ctx); err != nil {
+	if err := op.awaitConverged(ctx); err != nil {
 		return nil, err
 	}
 	d.uncoveredWork = findUncoveredWork(ctx, op, color) // before the last round of reports, because brokers may be slow
@@ -58,7 +58,7 @@ func (d *drain) Certify(ctx context.Context) (*Certificate, error) {
 		if len(blockers) == 0 {
 			return d.issueCertificate(ctx, out, op.Settings.QuietTime)
 		}
-		op.Settings.Emit(Restarted{Channel: op.Doc.Name, What: waitQuietTime.New(message.Color(color)), Why: blockers})
+		op.Settings.emit(Restarted{Channel: op.Doc.Name, What: waitQuietTime.New(message.Color(color)), Why: blockers})
 		if elapsed() < op.Settings.Timeout {
 			continue
 		}
@@ -78,14 +78,14 @@ func awaitQuietTime(ctx context.Context, op *operation, color sdk.Color, out int
 		return fleet.SortBlockers(certificate.NewWorkBlockers(r.Roster, op.Doc.Name, color, before, own))
 	}
 	purpose := msgQuietTime.New(message.Color(color))
-	op.AnnounceDelay(purpose, op.Settings.QuietTime)
+	op.announceDelay(purpose, op.Settings.QuietTime)
 	for began, until := time.Now(), time.Now().Add(op.Settings.QuietTime); time.Now().Before(until); {
-		op.EmitProgress(purpose, time.Since(began), op.Settings.QuietTime, nil)
+		op.emitProgress(purpose, time.Since(began), op.Settings.QuietTime, nil)
 		if !pause.For(ctx, min(op.Settings.PollInterval, time.Until(until))) {
 			return nil, context.Cause(ctx)
 		}
 		var blockers []fleet.Blocker
-		_, _ = op.ObserveProcesses(ctx, func(r *roster.Roster) []fleet.Blocker { blockers = findStarted(r); return nil })
+		_, _ = op.observeProcesses(ctx, func(r *roster.Roster) []fleet.Blocker { blockers = findStarted(r); return nil })
 		if len(blockers) > 0 {
 			return blockers, nil
 		}
@@ -95,7 +95,7 @@ func awaitQuietTime(ctx context.Context, op *operation, color sdk.Color, out int
 
 // probeForBlockers asks for a new round of reports and returns the blockers of the certificate.
 func probeForBlockers(ctx context.Context, op *operation, color sdk.Color, out int64, before map[string]certificate.StartCounts) ([]fleet.Blocker, error) {
-	if err := op.RequestNewReports(ctx, noteProbeQuiet.New(message.Color(color))); err != nil {
+	if err := op.requestNewReports(ctx, noteProbeQuiet.New(message.Color(color))); err != nil {
 		return nil, err
 	}
 	if err := op.ReadRegistry(ctx); err != nil {
@@ -103,7 +103,7 @@ func probeForBlockers(ctx context.Context, op *operation, color sdk.Color, out i
 	}
 	var blockers []fleet.Blocker
 	op.Roster.WithLock(func(r *roster.Roster) {
-		blockers = fleet.SortBlockers(certificate.Check(r.Roster, ToFleetDocument(op.Doc), color, out, before, op.RequiredProcesses))
+		blockers = fleet.SortBlockers(certificate.Check(r.Roster, toFleetDocument(op.Doc), color, out, before, op.RequiredProcesses))
 	})
 	return blockers, nil
 }
@@ -150,11 +150,11 @@ func (d *drain) issueCertificate(ctx context.Context, out int64, quiet time.Dura
 	op.Roster.WithLock(func(r *roster.Roster) {
 		present, _ := r.PresentAndMissing()
 		for _, m := range present {
-			c.Roster = append(c.Roster, NewEvidence(m, op.Doc.Name, color, own(m.Report.Identity)))
+			c.Roster = append(c.Roster, newEvidence(m, op.Doc.Name, color, own(m.Report.Identity)))
 		}
 		for _, m := range r.Processes() {
 			if m.Role == fleet.RoleInstance && own(m.Report.Identity) {
-				c.Roster = append(c.Roster, NewEvidence(m, op.Doc.Name, color, true))
+				c.Roster = append(c.Roster, newEvidence(m, op.Doc.Name, color, true))
 			}
 		}
 		c.Dead = r.Deaths()
@@ -174,8 +174,8 @@ func (d *drain) issueCertificate(ctx context.Context, out int64, quiet time.Dura
 	if err := saveCertificate(ctx, op.Storage, c); err != nil {
 		return nil, err
 	}
-	op.TrySaveRoster(ctx, true) // so that other controllers do not miss these processes either
-	op.Settings.Emit(Certified{Certificate: c})
+	op.trySaveRoster(ctx, true) // so that other controllers do not miss these processes either
+	op.Settings.emit(Certified{Certificate: c})
 	return c, nil
 }
 
@@ -183,7 +183,7 @@ func (d *drain) issueCertificate(ctx context.Context, out int64, quiet time.Dura
 // deployment may have lost processes. The larger number of the two certificates then counts.
 func setProcessCounts(ctx context.Context, op *operation, c *Certificate) error {
 	c.Processes = countCertifiedProcesses(c)
-	last, err := LastCertificate(ctx, op.Storage, c.Channel, c.Color)
+	last, err := lastCertificate(ctx, op.Storage, c.Channel, c.Color)
 	if err != nil || last == nil {
 		return err
 	}
@@ -198,8 +198,8 @@ func setProcessCounts(ctx context.Context, op *operation, c *Certificate) error 
 	return nil
 }
 
-// NewEvidence returns the evidence in the report of a member. own is true for a process of the certified colour.
-func NewEvidence(m *fleet.Member, channel string, color sdk.Color, own bool) Evidence {
+// newEvidence returns the evidence in the report of a member. own is true for a process of the certified colour.
+func newEvidence(m *fleet.Member, channel string, color sdk.Color, own bool) Evidence {
 	rep := &m.Report
 	ch, _ := rep.Of(channel)
 	id := rep.Identity

@@ -24,10 +24,10 @@ func (s *Store) Create(ctx context.Context, channel string, services []string) (
 	if err != nil {
 		return Doc{}, message.AboutChannel.NewError(channel, err)
 	}
-	if err := RefuseLostChannel(ctx, s, channel); err != nil {
+	if err := refuseLostChannel(ctx, s, channel); err != nil {
 		return Doc{}, err
 	}
-	above, err := HighestRevision(ctx, s, channel, text)
+	above, err := highestRevision(ctx, s, channel, text)
 	if err != nil {
 		return Doc{}, err
 	}
@@ -35,7 +35,7 @@ func (s *Store) Create(ctx context.Context, channel string, services []string) (
 		APIVersion: sdk.APIVersion, Name: channel, Revision: above + 1, State: sdk.Idle,
 		Services: services, Share: sdk.Both(1), Stage: sdk.Both(sdk.Full), WhenEmpty: sdk.UseOther,
 	}
-	doc, err := s.PublishChannel(ctx, ch, text, noteCreate.New())
+	doc, err := s.publishChannel(ctx, ch, text, noteCreate.New())
 	if err == nil {
 		warnAboutAbsentServices(ctx, s, doc)
 	}
@@ -57,7 +57,7 @@ func (s *Store) Configure(ctx context.Context, channel string, to Basics) (Doc, 
 	if err != nil {
 		return Doc{}, err
 	}
-	if err := s.settings.CheckExpectedRevision(doc); err != nil {
+	if err := s.settings.checkExpectedRevision(doc); err != nil {
 		return doc, err
 	}
 	if doc.IsActive() {
@@ -79,13 +79,13 @@ func (s *Store) Configure(ctx context.Context, channel string, to Basics) (Doc, 
 	if transition.HaveSameRules(doc.Channel, next) {
 		return doc, nil
 	}
-	if doc, err = s.PublishChannel(ctx, next, doc.Text, noteConfigure.New()); err != nil {
+	if doc, err = s.publishChannel(ctx, next, doc.Text, noteConfigure.New()); err != nil {
 		return doc, err
 	}
 	if len(to.Services) > 0 {
 		warnAboutAbsentServices(ctx, s, doc)
 	}
-	return doc, s.ReleaseClaims(ctx, doc.Channel, next.Services...)
+	return doc, s.releaseClaims(ctx, doc.Channel, next.Services...)
 }
 
 // Delete removes an idle channel from the index. Its document stays as a tombstone, so that the
@@ -101,16 +101,16 @@ func (s *Store) Delete(ctx context.Context, channel string) error {
 	if doc.Java != nil && s.settings.UseDubboRules == nil {
 		return transition.NewRuleError(transition.RuleStepOrder, doc.Channel, textJavaRulesRemain.NewError(channel))
 	}
-	if err := s.RemoveJavaRules(ctx, doc.Channel); err != nil { // first, so that a repeated call still finds the applications
+	if err := s.removeJavaRules(ctx, doc.Channel); err != nil { // first, so that a repeated call still finds the applications
 		return message.AboutChannel.NewError(channel, err)
 	}
 	next := transition.NextRevision(doc.Channel)
 	next.Services, next.Java = nil, nil
 	transition.SetGray(next, transition.Gray{})
-	if _, err := s.PublishChannel(ctx, next, doc.Text, noteDelete.New()); err != nil {
+	if _, err := s.publishChannel(ctx, next, doc.Text, noteDelete.New()); err != nil {
 		return err
 	}
-	if err := s.ReleaseClaims(ctx, next); err != nil {
+	if err := s.releaseClaims(ctx, next); err != nil {
 		return err
 	}
 	_, err = s.Documents().UpdateIndex(ctx, 0, func(ix *sdk.Index) (bool, error) {

@@ -9,9 +9,9 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// ClaimServices makes the channel the owner of all its services (rule S3). It claims none if another
+// claimServices makes the channel the owner of all its services (rule S3). It claims none if another
 // channel owns one of them.
-func (s *Store) ClaimServices(ctx context.Context, ch *sdk.Channel) error {
+func (s *Store) claimServices(ctx context.Context, ch *sdk.Channel) error {
 	claimed := false
 	_, err := s.Documents().UpdateIndex(ctx, 0, func(ix *sdk.Index) (bool, error) {
 		claimed = false
@@ -25,13 +25,13 @@ func (s *Store) ClaimServices(ctx context.Context, ch *sdk.Channel) error {
 		return claimed, nil
 	})
 	if err == nil && claimed {
-		s.settings.Emit(Claimed{Channel: ch.Name, Services: slices.Clone(ch.Services)})
+		s.settings.emit(Claimed{Channel: ch.Name, Services: slices.Clone(ch.Services)})
 	}
 	return err
 }
 
-// OwnsServices reports whether the channel owns all its services.
-func (s *Store) OwnsServices(ctx context.Context, ch *sdk.Channel) (bool, error) {
+// ownsServices reports whether the channel owns all its services.
+func (s *Store) ownsServices(ctx context.Context, ch *sdk.Channel) (bool, error) {
 	ix, err := s.Index(ctx)
 	if err != nil {
 		return false, err
@@ -44,9 +44,9 @@ func (s *Store) OwnsServices(ctx context.Context, ch *sdk.Channel) (bool, error)
 	return true, nil
 }
 
-// ReleaseClaims gives back the claims of an idle channel, except those on the services in keep. It
+// releaseClaims gives back the claims of an idle channel, except those on the services in keep. It
 // does nothing if the channel has a later revision, because a new release may have begun.
-func (s *Store) ReleaseClaims(ctx context.Context, ch *sdk.Channel, keep ...string) error {
+func (s *Store) releaseClaims(ctx context.Context, ch *sdk.Channel, keep ...string) error {
 	channel := ch.Name
 	var released []string
 	_, err := s.Documents().UpdateIndex(ctx, 0, func(ix *sdk.Index) (bool, error) {
@@ -63,7 +63,7 @@ func (s *Store) ReleaseClaims(ctx context.Context, ch *sdk.Channel, keep ...stri
 		return len(released) > 0, nil
 	})
 	if err == nil && len(released) > 0 {
-		s.settings.Emit(Released{Channel: channel, Services: released})
+		s.settings.emit(Released{Channel: channel, Services: released})
 	}
 	return err
 }

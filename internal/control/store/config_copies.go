@@ -23,8 +23,8 @@ func (s *Store) Configs(channel string) Configs { return Configs{s, channel} }
 // copyType is the type of copies in Nacos.
 const copyType = "text"
 
-// ErrCopyLost means that a copy is missing or has other content.
-var ErrCopyLost = message.Declare("config.copy-lost", "the copy is missing or was edited; run bluegreen restore with the last backup").NewError()
+// errCopyLost means that a copy is missing or has other content.
+var errCopyLost = message.Declare("config.copy-lost", "the copy is missing or was edited; run bluegreen restore with the last backup").NewError()
 
 // group returns the group of a document, and a client that repeats requests to it during an outage.
 func (c Configs) group(name appconfig.Name, documentType string) (appconfig.Group, documents.Client, error) {
@@ -96,11 +96,11 @@ func (c Configs) copyName(v appconfig.Version) appconfig.Name {
 	return appconfig.NewName(v.Namespace, v.Group, v.CopyID(c.channel))
 }
 
-// Copy returns the content of a copy. The error may wrap [ErrCopyLost].
+// Copy returns the content of a copy. The error may wrap [errCopyLost].
 func (c Configs) Copy(ctx context.Context, v appconfig.Version) (string, error) {
 	content, err := c.Load(ctx, c.copyName(v))
 	if err == nil && appconfig.Hash(content) != v.Hash {
-		return "", message.AboutDocument.NewError(c.copyName(v), ErrCopyLost)
+		return "", message.AboutDocument.NewError(c.copyName(v), errCopyLost)
 	}
 	return content, err
 }
@@ -132,7 +132,7 @@ func (c Configs) Copies(ctx context.Context) (map[appconfig.Version]string, erro
 	for _, v := range pins.Copies {
 		if content, err := c.Copy(ctx, v); err == nil {
 			all[v] = content
-		} else if !errors.Is(err, ErrCopyLost) {
+		} else if !errors.Is(err, errCopyLost) {
 			return nil, err
 		}
 	}

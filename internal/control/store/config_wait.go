@@ -31,7 +31,7 @@ func (c Configs) AwaitApplied(ctx context.Context, color sdk.Color, names, mustB
 	}
 	ctx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
-	err = op.WithoutForce().Await(ctx, waitConfig.New(message.Color(color)), op.Settings.Timeout, func(r *roster.Roster) (blockers []fleet.Blocker) {
+	err = op.withoutForce().Await(ctx, waitConfig.New(message.Color(color)), op.Settings.Timeout, func(r *roster.Roster) (blockers []fleet.Blocker) {
 		var failed []fleet.Blocker
 		isRead := map[appconfig.Name]bool{}
 		for id, reader := range r.ConfigReaders(op.Doc.Channel, color) {

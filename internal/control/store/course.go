@@ -45,11 +45,11 @@ type Course struct {
 	IsWaived func(service string, color sdk.Color) bool
 }
 
-// RampsIn returns the function that selects the entries of [sdk.Channel.WorkRamp] in a document; nil: none.
+// rampsIn returns the function that selects the entries of [sdk.Channel.WorkRamp] in a document; nil: none.
 //
 // A load test divides only queues: at stage full, the ramp of a job or a worker takes no work from a colour. With equal
 // shares it divides nothing, so that a load test that is taken back restores the state from before the release.
-func RampsIn(c *Course, ch *sdk.Channel) func(kind, service, name string) bool {
+func rampsIn(c *Course, ch *sdk.Channel) func(kind, service, name string) bool {
 	switch {
 	case !c.TestsLoad || c.Ramps == nil:
 		return c.Ramps
@@ -61,8 +61,8 @@ func RampsIn(c *Course, ch *sdk.Channel) func(kind, service, name string) bool {
 	}
 }
 
-// WithCourse returns a copy of the document with the course. Without a course, it returns ch.
-func (s *settings) WithCourse(ch *sdk.Channel) *sdk.Channel {
+// withCourse returns a copy of the document with the course. Without a course, it returns ch.
+func (s *settings) withCourse(ch *sdk.Channel) *sdk.Channel {
 	if s.Course == nil {
 		return ch
 	}
@@ -71,8 +71,8 @@ func (s *settings) WithCourse(ch *sdk.Channel) *sdk.Channel {
 	if ch.Release.Back = s.Course.Back; s.Course.Back {
 		ch.Zero = nil
 	}
-	SetWaived(ch, s.Course.IsWaived)
-	AllowAnyVersion(ch, s.IsUnchanged)
+	setWaived(ch, s.Course.IsWaived)
+	allowAnyVersion(ch, s.IsUnchanged)
 	return ch
 }
 
@@ -84,8 +84,8 @@ func (s *settings) IsUnchanged(service string) bool {
 	return s.Course.IsUnchanged(service)
 }
 
-// AllowAnyVersion makes a document accept all versions of the selected services.
-func AllowAnyVersion(ch *sdk.Channel, isSelected func(service string) bool) {
+// allowAnyVersion makes a document accept all versions of the selected services.
+func allowAnyVersion(ch *sdk.Channel, isSelected func(service string) bool) {
 	if ch.Versions == nil {
 		return
 	}
@@ -106,8 +106,8 @@ func (s *settings) Differences(c *difference.Comparison, color sdk.Color) []diff
 	return append(c.List(color), c.Dropped(color, s.Course.Offered)...)
 }
 
-// SetWaived replaces [sdk.Channel.Waived] in place. isWaived may read the previous value.
-func SetWaived(ch *sdk.Channel, isWaived func(service string, color sdk.Color) bool) {
+// setWaived replaces [sdk.Channel.Waived] in place. isWaived may read the previous value.
+func setWaived(ch *sdk.Channel, isWaived func(service string, color sdk.Color) bool) {
 	var waived sdk.PerColor[[]string]
 	for _, color := range sdk.Colors {
 		for _, service := range ch.Services {
@@ -121,5 +121,5 @@ func SetWaived(ch *sdk.Channel, isWaived func(service string, color sdk.Color) b
 	}
 }
 
-// ProtectsUsers reports whether the operations move traffic away from harm. See [Course.MayCross].
-func (s *settings) ProtectsUsers() bool { return s.Course != nil && s.Course.MayCross != nil }
+// protectsUsers reports whether the operations move traffic away from harm. See [Course.MayCross].
+func (s *settings) protectsUsers() bool { return s.Course != nil && s.Course.MayCross != nil }

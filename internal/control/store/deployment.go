@@ -60,10 +60,10 @@ func (s *Store) WaitDeployed(ctx context.Context, channel string, color sdk.Colo
 		return op.Doc, err
 	}
 	if cert != nil && cert.Drained {
-		allowCertifiedToDisappear(ctx, op, CertifiedBootIDs(cert))
+		allowCertifiedToDisappear(ctx, op, certifiedBootIDs(cert))
 	}
 	w := &deploymentWait{Deployment: d, op: op, color: color, cert: cert}
-	if err := op.AwaitDeployment(ctx, waitDeployed.New(message.Color(color)), w.blockers, w.facts); err != nil {
+	if err := op.awaitDeployment(ctx, waitDeployed.New(message.Color(color)), w.blockers, w.facts); err != nil {
 		return op.Doc, err
 	}
 	for _, text := range w.warnings {
@@ -94,13 +94,13 @@ func (w *deploymentWait) blockers(r *roster.Roster) []fleet.Blocker {
 	w.warnings = nil
 	blockers := r.DeploymentBlockers(ch, w.color, fleet.Deployment{
 		Services: w.Services, Version: w.Version, ColorToMatch: w.Like, MinUptime: w.Warm, Versions: w.Versions, RemovedServices: w.Absent,
-		OldBootIDs: CertifiedBootIDs(w.cert), OptionalServices: w.Optional, StartedAfter: w.StartedAfter, DescribeShortage: w.describeShortage,
+		OldBootIDs: certifiedBootIDs(w.cert), OptionalServices: w.Optional, StartedAfter: w.StartedAfter, DescribeShortage: w.describeShortage,
 		Proof: w.Proof, IsUnchanged: w.op.Settings.IsUnchanged,
 	}, time.Now())
 	if len(blockers) == 0 && w.stability.duration() < w.Queued.Limit {
 		blockers = w.findQueuedRestarts(present)
 	}
-	return append(w.op.ConvergenceBlockers(r), fleet.SortBlockers(blockers)...)
+	return append(w.op.convergenceBlockers(r), fleet.SortBlockers(blockers)...)
 }
 
 // facts tells the checks which services have been restarted, once all of them are back.
@@ -172,18 +172,18 @@ func (w *deploymentWait) describeShortage(service string, count, proxies int) me
 // allowCertifiedToDisappear lets processes of the certificate disappear. Another store may have created the
 // certificate.
 func allowCertifiedToDisappear(ctx context.Context, op *operation, old map[string]bool) {
-	op.ObserveProcesses(ctx, nil)
+	op.observeProcesses(ctx, nil)
 	op.Roster.WithLock(func(r *roster.Roster) { r.AllowToDisappear(func(id sdk.Identity) bool { return old[id.Boot] }) })
 }
 
-// AwaitReadyToOpen waits until all processes have converged, the colour has the versions of the
+// awaitReadyToOpen waits until all processes have converged, the colour has the versions of the
 // deployment, and the other colour has no fault. One check proves all of this, so that the versions
 // which the next document records are the checked ones.
-func AwaitReadyToOpen(ctx context.Context, op *operation, color sdk.Color, d Deployment) error {
+func awaitReadyToOpen(ctx context.Context, op *operation, color sdk.Color, d Deployment) error {
 	want := fleet.Deployment{Services: d.Services, Version: d.Version, Versions: d.Versions, ColorToMatch: d.Like, OptionalServices: d.Optional, DescribeShortage: func(string, int, int) message.Message { return message.Message{} }}
 	want.IsUnchanged = op.Settings.IsUnchanged
 	return op.Await(ctx, waitConverged.New(), op.Settings.Timeout, func(r *roster.Roster) []fleet.Blocker {
-		blockers := op.ConvergenceBlockers(r)
+		blockers := op.convergenceBlockers(r)
 		if d.IsUnchanged { // an abort must get its colour back in any case
 			return blockers
 		}

@@ -95,7 +95,7 @@ func (s *Store) NextBatch(ctx context.Context, channel string, color sdk.Color, 
 	if err != nil {
 		return nil, err
 	}
-	op = op.WithoutForce()
+	op = op.withoutForce()
 	for _, svc := range n.Services {
 		if !op.Doc.Has(svc) {
 			return nil, transition.NewRuleError(transition.RuleStepOrder, op.Doc.Channel, textForeignService.NewError(svc, strings.Join(op.Doc.Services, ", ")))
@@ -106,7 +106,7 @@ func (s *Store) NextBatch(ctx context.Context, channel string, color sdk.Color, 
 	case err != nil:
 		return nil, err
 	case cert == nil:
-		return nil, textStageNotDeployable.NewError(channel, message.Color(color), DescribeStage(op.Doc, color), ErrNotDrained)
+		return nil, textStageNotDeployable.NewError(channel, message.Color(color), describeStage(op.Doc, color), ErrNotDrained)
 	case !cert.Drained:
 		return nil, textForcedCertificate.NewError(channel, message.Color(color), ErrNotDrained)
 	}
@@ -122,11 +122,11 @@ func (s *Store) NextBatch(ctx context.Context, channel string, color sdk.Color, 
 	default:
 		n.After, recertified = nil, true
 	}
-	search := &batchSearch{op: op, Restart: n, cert: cert, certifiedBootIDs: CertifiedBootIDs(cert), isRecertified: recertified, isFirst: isFirst}
+	search := &batchSearch{op: op, Restart: n, cert: cert, certifiedBootIDs: certifiedBootIDs(cert), isRecertified: recertified, isFirst: isFirst}
 	allowCertifiedToDisappear(ctx, op, search.certifiedBootIDs)
 	waits, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
-	err = op.AwaitDeployment(waits, waitNextBatch.New(message.Color(color)), func(r *roster.Roster) []fleet.Blocker {
+	err = op.awaitDeployment(waits, waitNextBatch.New(message.Color(color)), func(r *roster.Roster) []fleet.Blocker {
 		search.update(r)
 		if search.fatalErr != nil {
 			stop(search.fatalErr)
@@ -170,7 +170,7 @@ func (s *batchSearch) update(r *roster.Roster) {
 		})
 		for _, m := range s.selectProcesses(svc, of) {
 			s.nextBatch.Processes = append(s.nextBatch.Processes, newRestarting(m))
-			part.Roster = append(part.Roster, NewEvidence(m, s.op.Doc.Name, s.cert.Color, true))
+			part.Roster = append(part.Roster, newEvidence(m, s.op.Doc.Name, s.cert.Color, true))
 		}
 	}
 	if len(part.Roster) > 0 {
@@ -188,9 +188,9 @@ func (s *batchSearch) checkCertificate(present []*fleet.Member) {
 	for i, m := range present {
 		reports[i] = m.Report
 	}
-	s.blockers = RevocationReasons(s.cert, s.op.Doc.Channel, reports)
+	s.blockers = revocationReasons(s.cert, s.op.Doc.Channel, reports)
 	if slices.ContainsFunc(s.blockers, func(b fleet.Blocker) bool { return b.Kind == certificate.KindStarted }) {
-		s.fatalErr = NewRevokedError(s.op.Doc.Name, s.cert.Color, s.blockers)
+		s.fatalErr = newRevokedError(s.op.Doc.Name, s.cert.Color, s.blockers)
 	}
 }
 
@@ -288,7 +288,7 @@ func (s *batchSearch) nextAfterScaleIn(svc string, now batch.Service, last batch
 // readinessBlockers returns the reasons why a process is not ready for the next batch.
 func (s *batchSearch) readinessBlockers(m *fleet.Member, fresh bool, version string) (blockers []fleet.Blocker) {
 	id, up := m.Report.Identity, m.Uptime(time.Now())
-	if b, blocks := fleet.CheckConverged(ToFleetDocument(s.op.Doc), &m.Report); blocks {
+	if b, blocks := fleet.CheckConverged(toFleetDocument(s.op.Doc), &m.Report); blocks {
 		blockers = append(blockers, fleet.SortBlockers([]fleet.Blocker{b})...)
 	}
 	switch {

@@ -10,7 +10,7 @@ import (
 
 // Sign returns the author, time and note for a document that is not a channel's. No two results
 // are the same.
-func (s *Store) Sign(note string) sdk.PublishInfo { return s.settings.NewPublishInfo(note) }
+func (s *Store) Sign(note string) sdk.PublishInfo { return s.settings.newPublishInfo(note) }
 
 // Load returns a document that is not a channel's, or "" if it does not exist.
 func (s *Store) Load(ctx context.Context, dataID string) (string, error) {

@@ -33,11 +33,11 @@ var (
 	msgQuietTime          = message.Declare("delay.stays-quiet", "quiet time in which no work may start on %s")
 )
 
-// DrainAndTakeOut does all steps of a close before the certificate.
-func (d *drain) DrainAndTakeOut(ctx context.Context) error {
+// drainAndTakeOut does all steps of a close before the certificate.
+func (d *drain) drainAndTakeOut(ctx context.Context) error {
 	op, color := d.op, d.color
 	if op.Doc.Share.Of(color) > 0 {
-		if err := op.AwaitConverged(ctx); err != nil {
+		if err := op.awaitConverged(ctx); err != nil {
 			return err
 		}
 		next, err := transition.StopNewRequests(op.Doc.Channel, color)
@@ -54,7 +54,7 @@ func (d *drain) DrainAndTakeOut(ctx context.Context) error {
 			return err
 		}
 	}
-	if err := op.AwaitConverged(ctx); err != nil {
+	if err := op.awaitConverged(ctx); err != nil {
 		return err
 	}
 	if op.Doc.Stage.Of(color) > sdk.Registered {
@@ -66,7 +66,7 @@ func (d *drain) DrainAndTakeOut(ctx context.Context) error {
 		if err := d.publish(ctx, next, err, noteCloseWork.New(message.Color(color))); err != nil {
 			return err
 		}
-		if err := op.AwaitConverged(ctx); err != nil {
+		if err := op.awaitConverged(ctx); err != nil {
 			return err
 		}
 	}

@@ -43,9 +43,9 @@ func (d *drain) recordFirstDrainCheck() {
 func (d *drain) timeUntilSecondDrainCheck() time.Duration {
 	op := d.op
 	if d.firstCheck == nil {
-		return op.MaxCallTransitTime()
+		return op.maxCallTransitTime()
 	}
-	return op.MaxCallTransitTime() - time.Since(d.firstCheck.checkedAt).Truncate(100*time.Millisecond)
+	return op.maxCallTransitTime() - time.Since(d.firstCheck.checkedAt).Truncate(100*time.Millisecond)
 }
 
 // awaitTwoDrainChecks waits until two rounds of new reports show no work of the colour in flight, and no
@@ -69,7 +69,7 @@ func (d *drain) awaitTwoDrainChecks(ctx context.Context, limit time.Duration) er
 		if err := op.Delay(ctx, msgBetweenDrainChecks.New(), d.timeUntilSecondDrainCheck()); err != nil {
 			return err
 		}
-		if err := op.RequestNewReports(ctx, noteProbeZero.New(message.Color(color))); err != nil {
+		if err := op.requestNewReports(ctx, noteProbeZero.New(message.Color(color))); err != nil {
 			return err
 		}
 		var blockers []fleet.Blocker
@@ -83,7 +83,7 @@ func (d *drain) awaitTwoDrainChecks(ctx context.Context, limit time.Duration) er
 			return nil
 		}
 		d.firstCheck = nil
-		op.Settings.Emit(Restarted{Channel: name, What: waitDrainCheck.New(message.Color(color)), Why: blockers})
+		op.Settings.emit(Restarted{Channel: name, What: waitDrainCheck.New(message.Color(color)), Why: blockers})
 		if elapsed() >= limit && !op.Settings.Force {
 			return &WaitError{Channel: name, What: waitFinishWork.New(message.Color(color)), Revision: op.Doc.Revision, After: elapsed(), Holds: blockers}
 		}
@@ -117,10 +117,10 @@ func awaitNoRequestsInFlight(ctx context.Context, op *operation, color sdk.Color
 		isLast := wait >= limit-elapsed()
 		sub := op
 		if !isLast {
-			sub = op.WithoutForce()
+			sub = op.withoutForce()
 		}
 		err := sub.Await(ctx, waitSilent.New(message.Color(color)), wait, func(r *roster.Roster) []fleet.Blocker {
-			return append(fleet.SortBlockers(r.ConvergenceBlockers(ToFleetDocument(op.Doc), op.RequiredProcesses)), fleet.SortBlockers(r.RoutedInFlightBlockers(op.Doc.Name, color))...)
+			return append(fleet.SortBlockers(r.ConvergenceBlockers(toFleetDocument(op.Doc), op.RequiredProcesses)), fleet.SortBlockers(r.RoutedInFlightBlockers(op.Doc.Name, color))...)
 		})
 		w, isWait := errors.AsType[*WaitError](err)
 		if isWait {

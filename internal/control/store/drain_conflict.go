@@ -16,9 +16,9 @@ func findDrain(ch *sdk.Channel, color sdk.Color) (sdk.Drain, bool) {
 	return d, !d.Since.IsZero() && (ch.Zero == nil || ch.Zero.Color != color) // an emergency stop has its own error
 }
 
-// RefuseIfOtherOperatorDrains refuses a step that would bring a colour back while another operator drains it. It
+// refuseIfOtherOperatorDrains refuses a step that would bring a colour back while another operator drains it. It
 // allows forced steps, steps of the same author and steps of a release runner.
-func RefuseIfOtherOperatorDrains(ctx context.Context, op *operation, colors ...sdk.Color) error {
+func refuseIfOtherOperatorDrains(ctx context.Context, op *operation, colors ...sdk.Color) error {
 	if !op.Doc.IsActive() || op.Settings.Force || op.Settings.Fence != 0 {
 		return nil
 	}
@@ -30,7 +30,7 @@ func RefuseIfOtherOperatorDrains(ctx context.Context, op *operation, colors ...s
 		if !ok || d.By == op.Settings.Author {
 			continue
 		}
-		cert, err := LastCertificate(ctx, op.Storage, op.Doc.Name, color)
+		cert, err := lastCertificate(ctx, op.Storage, op.Doc.Name, color)
 		if err != nil {
 			return err
 		}

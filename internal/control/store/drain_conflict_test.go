@@ -55,7 +55,7 @@ func TestAbandonedDrainStopsBlockingAfterTimeout(t *testing.T) {
 			t.Fatal(err)
 		}
 		next.Drains = next.Drains.With(sdk.Blue, sdk.Drain{By: "ann@desk", Since: time.Now()})
-		if _, err := w.store.PublishChannel(w.ctx, next, w.doc().Text, message.Text("close blue: no new decisions")); err != nil {
+		if _, err := w.store.publishChannel(w.ctx, next, w.doc().Text, message.Text("close blue: no new decisions")); err != nil {
 			t.Fatal(err)
 		}
 		bob := w.store.With(WithAuthor("bob@laptop"))
@@ -113,7 +113,7 @@ func TestConflictOutsideAnOperationNamesAuthor(t *testing.T) {
 		if _, err := w.newController().Configure(w.ctx, "checkout", Basics{WhenEmpty: sdk.Fail}); err != nil {
 			t.Fatal(err)
 		}
-		_, err := w.store.PublishChannel(w.ctx, transition.NextRevision(stale.Channel), stale.Text, message.Text("delete"))
+		_, err := w.store.publishChannel(w.ctx, transition.NextRevision(stale.Channel), stale.Text, message.Text("delete"))
 		if want := "revision 2 by bob@desk (configure)"; !errors.Is(err, sdk.ErrConflict) || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want a conflict with %q", err, want)
 		}

@@ -38,25 +38,25 @@ func (d *drain) awaitRunningJobs(ctx context.Context) error {
 			hasWarned = true
 			op.Warn(textWaitsForJobs.New(fleet.DescribeAll(running), op.Doc.Name, d.color))
 		}
-		if err := op.RequestNewReports(ctx, noteProbeCounters.New(message.Color(d.color))); err != nil {
+		if err := op.requestNewReports(ctx, noteProbeCounters.New(message.Color(d.color))); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// AwaitFinishingJobs waits without a limit for the runs that an abort lets finish in the services, or in all services
+// awaitFinishingJobs waits without a limit for the runs that an abort lets finish in the services, or in all services
 // if there is none. Their processes report the end by themselves.
-func AwaitFinishingJobs(ctx context.Context, op *operation, color sdk.Color, services []string) error {
+func awaitFinishingJobs(ctx context.Context, op *operation, color sdk.Color, services []string) error {
 	for {
-		err := op.WithoutForce().Await(ctx, waitJobRuns.New(message.Color(color)), maxJobRefreshInterval, func(r *roster.Roster) []fleet.Blocker {
+		err := op.withoutForce().Await(ctx, waitJobRuns.New(message.Color(color)), maxJobRefreshInterval, func(r *roster.Roster) []fleet.Blocker {
 			return slices.DeleteFunc(fleet.SortBlockers(certificate.FinishingJobBlockers(r.Roster, op.Doc.Channel, color)), func(b fleet.Blocker) bool {
 				return op.Settings.Force || len(services) > 0 && !slices.Contains(services, b.Service)
 			})
 		})
 		switch {
 		case errors.Is(err, sdk.ErrConflict): // such as zero, which ends the runs
-			if err := op.ReloadDocument(ctx); err != nil {
+			if err := op.reloadDocument(ctx); err != nil {
 				return err
 			}
 		case !isTimeout(err):

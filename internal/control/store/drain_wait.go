@@ -60,11 +60,11 @@ func (s *Store) WaitDrained(ctx context.Context, channel string, color sdk.Color
 			if err != nil {
 				return nil, err
 			}
-			return nil, &NotDrainedError{Channel: channel, Color: color, State: DescribeStage(doc, color), After: after, Holds: remainingWork(ctx, s, doc, color)}
+			return nil, &NotDrainedError{Channel: channel, Color: color, State: describeStage(doc, color), After: after, Holds: remainingWork(ctx, s, doc, color)}
 		}
 		if s.settings.ProgressInterval > 0 && time.Since(progressAt) >= s.settings.ProgressInterval {
 			progressAt = time.Now()
-			s.settings.Emit(Progress{Channel: channel, What: waitStage.New(message.Color(color), DescribeStage(doc, color)), After: after, Limit: s.settings.Timeout, Holds: remainingWork(ctx, s, doc, color)})
+			s.settings.emit(Progress{Channel: channel, What: waitStage.New(message.Color(color), describeStage(doc, color)), After: after, Limit: s.settings.Timeout, Holds: remainingWork(ctx, s, doc, color)})
 		}
 		if !pause.For(ctx, s.settings.PollInterval) {
 			return nil, context.Cause(ctx)
@@ -72,8 +72,8 @@ func (s *Store) WaitDrained(ctx context.Context, channel string, color sdk.Color
 	}
 }
 
-// DescribeStage describes the stage of a colour in words.
-func DescribeStage(doc Doc, color sdk.Color) message.Message {
+// describeStage describes the stage of a colour in words.
+func describeStage(doc Doc, color sdk.Color) message.Message {
 	switch stage := doc.StageOf(color); {
 	case !doc.IsActive():
 		return obstacleNotInRelease.New()
@@ -90,6 +90,6 @@ func remainingWork(ctx context.Context, s *Store, doc Doc, color sdk.Color) []fl
 	if err != nil {
 		return []fleet.Blocker{{Kind: fleet.KindUnreadable, Detail: message.OfError(err)}}
 	}
-	r := s.CurrentRoster(ctx, doc, reports)
-	return fleet.SortBlockers(certificate.Check(r.Roster, ToFleetDocument(doc), color, doc.Revision, certificate.CollectStartCounts(r.Roster, doc.Name, color, matchAnyProcess), s.settings.RequiredProcesses))
+	r := s.currentRoster(ctx, doc, reports)
+	return fleet.SortBlockers(certificate.Check(r.Roster, toFleetDocument(doc), color, doc.Revision, certificate.CollectStartCounts(r.Roster, doc.Name, color, matchAnyProcess), s.settings.RequiredProcesses))
 }

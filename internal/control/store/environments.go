@@ -12,12 +12,12 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// FindReleasedMixed returns the services that run in several environments, and did so already in the last completed
+// findReleasedMixed returns the services that run in several environments, and did so already in the last completed
 // release or when the present one began. It reads nothing if no service of the channel is mixed.
 //
 // The evidence is a certificate that lists the groups. Certificates of earlier versions have only hosts, so a known host
 // or a process from that time in each environment counts too.
-func FindReleasedMixed(ctx context.Context, s *Store, ch *sdk.Channel, reports []sdk.Report) (services []string) {
+func findReleasedMixed(ctx context.Context, s *Store, ch *sdk.Channel, reports []sdk.Report) (services []string) {
 	mixed := fleet.FindMixedServices(reports)
 	if maps.DeleteFunc(mixed, func(service string, _ fleet.MixedService) bool { return !ch.Has(service) }); len(mixed) == 0 {
 		return nil
@@ -30,7 +30,7 @@ func FindReleasedMixed(ctx context.Context, s *Store, ch *sdk.Channel, reports [
 	at = at.Add(time.Second) // the history has whole seconds
 	var certificates []*Certificate
 	for _, color := range sdk.Colors {
-		if c, _ := LastCertificate(ctx, s, ch.Name, color); c != nil {
+		if c, _ := lastCertificate(ctx, s, ch.Name, color); c != nil {
 			certificates = append(certificates, c)
 		}
 	}

@@ -84,13 +84,13 @@ func (e *NotDrainedError) Error() string {
 // Unwrap returns [ErrNotDrained].
 func (e *NotDrainedError) Unwrap() error { return ErrNotDrained }
 
-// NewRevokedError returns an error that wraps [ErrRevoked], with the work that has revoked the certificate.
-func NewRevokedError(channel string, color sdk.Color, why []fleet.Blocker) error {
+// newRevokedError returns an error that wraps [ErrRevoked], with the work that has revoked the certificate.
+func newRevokedError(channel string, color sdk.Color, why []fleet.Blocker) error {
 	return textRevokedByWork.NewError(channel, message.Color(color), ErrRevoked, fleet.DescribeAll(why))
 }
 
-// NewRefusal returns a [*RuleError] with the findings that refuse a step, or nil if there are none.
-func NewRefusal(ch *sdk.Channel, found preflight.Findings) error {
+// newRefusal returns a [*RuleError] with the findings that refuse a step, or nil if there are none.
+func newRefusal(ch *sdk.Channel, found preflight.Findings) error {
 	switch refusals := found.With(preflight.Refuse); {
 	case len(refusals) == 0:
 		return nil

@@ -30,8 +30,8 @@ func (s *Store) listExternalServices(ctx context.Context, ch *sdk.Channel, repor
 // consumerPreviewTimeout limits the question to the brokers, so that a preview still has time for its other reads.
 const consumerPreviewTimeout = 3 * time.Second
 
-// AddConsumerGroups asks the brokers for the consumers of the services. An error leaves the lists incomplete.
-func (s *Store) AddConsumerGroups(ctx context.Context, services []fleet.ExternalService) {
+// addConsumerGroups asks the brokers for the consumers of the services. An error leaves the lists incomplete.
+func (s *Store) addConsumerGroups(ctx context.Context, services []fleet.ExternalService) {
 	if len(services) == 0 || s.settings.ListConsumersWithoutSDK == nil {
 		return
 	}
@@ -44,9 +44,9 @@ func (s *Store) AddConsumerGroups(ctx context.Context, services []fleet.External
 	}
 }
 
-// CheckDubboVersions reads the records of Java applications. It returns those that ignore their routing rules, and
+// checkDubboVersions reads the records of Java applications. It returns those that ignore their routing rules, and
 // those whose version is unknown. If the registry cannot be read, all versions are unknown.
-func (s *Store) CheckDubboVersions(ctx context.Context, applications []string) (old []fleet.OldDubbo, unknown []string) {
+func (s *Store) checkDubboVersions(ctx context.Context, applications []string) (old []fleet.OldDubbo, unknown []string) {
 	if len(applications) == 0 || s.settings.ListInstances == nil {
 		return nil, nil
 	}
@@ -67,6 +67,6 @@ func (s *Store) CheckDubboVersions(ctx context.Context, applications []string) (
 // registry cannot be read, it returns the other services together with the error.
 func (s *Store) ExternalServices(ctx context.Context, ch *sdk.Channel, reports []sdk.Report) ([]fleet.ExternalService, error) {
 	services, err := s.listExternalServices(ctx, ch, reports)
-	s.AddConsumerGroups(ctx, services)
+	s.addConsumerGroups(ctx, services)
 	return services, err
 }

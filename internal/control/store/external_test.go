@@ -62,7 +62,7 @@ func TestOldDubboIsFoundAndDoesNotBlockARollback(t *testing.T) {
 		ch.Java = &sdk.JavaRouting{Applications: []string{"mail", "search", "unregistered"}}
 		reports, _ := s.ChannelReports(w.ctx, ch)
 		want := []fleet.OldDubbo{{Application: "cart", Version: "2.7.23", IsGuarded: true}, {Application: "search", Version: "3.1.11"}}
-		if got := s.FindOldDubbo(w.ctx, ch, reports); !slices.Equal(got, want) {
+		if got := s.findOldDubbo(w.ctx, ch, reports); !slices.Equal(got, want) {
 			t.Errorf("got %+v, want %+v", got, want)
 		}
 		if err := s.Reserve(w.ctx, "checkout"); err != nil {

@@ -30,13 +30,13 @@ func (s *Store) SetGray(ctx context.Context, channel string, g transition.Gray) 
 	next := transition.NextRevision(op.Doc.Channel)
 	transition.SetGray(next, g)
 	if reflect.DeepEqual(transition.ExtractGrayRules(next), transition.ExtractGrayRules(op.Doc.Channel)) {
-		return op.Doc, op.AwaitConverged(ctx)
+		return op.Doc, op.awaitConverged(ctx)
 	}
 	if err := s.CheckLists(ctx, next); err != nil {
 		return op.Doc, err
 	}
-	if err := op.PublishKeepingFence(ctx, next, noteGray.New()); err != nil {
+	if err := op.publishKeepingFence(ctx, next, noteGray.New()); err != nil {
 		return op.Doc, err
 	}
-	return op.Doc, op.AwaitConverged(ctx)
+	return op.Doc, op.awaitConverged(ctx)
 }

@@ -29,25 +29,25 @@ func (s *Store) Admit(ctx context.Context, channel string, g sdk.Guest, key stri
 		}
 		next.Revision, next.Standby = op.Doc.Revision+1, op.Doc.Standby
 	}
-	if err := op.PublishKeepingFence(ctx, next, notePass.New(g.Name)); err != nil {
+	if err := op.publishKeepingFence(ctx, next, notePass.New(g.Name)); err != nil {
 		return op.Doc, err
 	}
-	return op.Doc, op.AwaitConverged(ctx)
+	return op.Doc, op.awaitConverged(ctx)
 }
 
 // awaitReadyForGuests waits until all processes have converged, and the colour has caught up on its broadcasts. After
 // an emergency stop, the colour must first return to standby.
 func awaitReadyForGuests(ctx context.Context, op *operation, color sdk.Color) error {
-	err := op.AwaitConverged(ctx)
-	if err != nil || op.Doc.StageOf(color) != sdk.Registered || op.Doc.Standby == color || !op.CompareColors(op.Doc.Channel).UsesStandby(color) {
+	err := op.awaitConverged(ctx)
+	if err != nil || op.Doc.StageOf(color) != sdk.Registered || op.Doc.Standby == color || !op.compareColors(op.Doc.Channel).UsesStandby(color) {
 		return err
 	}
 	next := transition.NextRevision(op.Doc.Channel)
 	next.Standby, next.Drains = color, next.Drains.With(color, sdk.Drain{})
-	if err := op.PublishKeepingFence(ctx, next, noteBroadcasts.New(message.Color(color))); err != nil {
+	if err := op.publishKeepingFence(ctx, next, noteBroadcasts.New(message.Color(color))); err != nil {
 		return err
 	}
-	return op.AwaitConverged(ctx)
+	return op.awaitConverged(ctx)
 }
 
 // Dismiss ends all passes of a guest, and waits until all processes follow.
@@ -64,8 +64,8 @@ func (s *Store) Dismiss(ctx context.Context, channel, name string) (Doc, error) 
 	if err != nil {
 		return op.Doc, err
 	}
-	if err := op.PublishKeepingFence(ctx, next, noteRevoke.New(name)); err != nil {
+	if err := op.publishKeepingFence(ctx, next, noteRevoke.New(name)); err != nil {
 		return op.Doc, err
 	}
-	return op.Doc, op.AwaitConverged(ctx)
+	return op.Doc, op.awaitConverged(ctx)
 }

@@ -37,11 +37,11 @@ func (s *Store) Renewed(ctx context.Context, channel string) (renewed bool, err 
 	if err != nil || !renewed {
 		return false, err
 	}
-	cert, err := LastCertificate(ctx, s, channel, stable)
+	cert, err := lastCertificate(ctx, s, channel, stable)
 	if err != nil || cert == nil {
 		return renewed, err
 	}
-	old := CertifiedBootIDs(cert)
+	old := certifiedBootIDs(cert)
 	doc, err := s.Document(ctx, channel)
 	if err != nil {
 		return false, err
@@ -104,11 +104,11 @@ func (st *Status) readManualProgress(ctx context.Context, s *Store) error {
 	if len(drained) == 0 || drained[0] == st.First {
 		return nil
 	}
-	cert, err := LastCertificate(ctx, s, st.Channel.Name, drained[0])
+	cert, err := lastCertificate(ctx, s, st.Channel.Name, drained[0])
 	if err != nil || cert == nil {
 		return err
 	}
-	old, left := CertifiedBootIDs(cert), maps.Clone(cert.Processes)
+	old, left := certifiedBootIDs(cert), maps.Clone(cert.Processes)
 	for _, p := range st.Processes {
 		if p.Color == cert.Color && p.Role.RunsCode() {
 			st.IsSecondRestarted = st.IsSecondRestarted || !old[p.Boot]

@@ -143,5 +143,5 @@ func (s *Store) ForgetHooks(ctx context.Context, channel string) error {
 	if err != nil {
 		return err
 	}
-	return s.Hooks().ForgetProxy(ctx, doc.Channel)
+	return s.Hooks().forgetProxy(ctx, doc.Channel)
 }

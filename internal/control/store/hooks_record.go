@@ -44,7 +44,7 @@ func (s hookRunner) saveRecord(ctx context.Context, p Published) error {
 		if parseRecord(text).matches(p) {
 			return text, nil
 		}
-		return sdk.Render(proxyRecord{sdk.APIVersion, p.Revision, p.State, p.Share, s.Settings.NewPublishInfo("hook")})
+		return sdk.Render(proxyRecord{sdk.APIVersion, p.Revision, p.State, p.Share, s.Settings.newPublishInfo("hook")})
 	})
 }
 
@@ -84,7 +84,7 @@ func (s hookRunner) Check(ctx context.Context, ch *sdk.Channel) error {
 	return s.checkRecord(ctx, newPublishedEvent(ch))
 }
 
-// ForgetProxy records that no proxy follows the channel any more.
-func (s hookRunner) ForgetProxy(ctx context.Context, ch *sdk.Channel) error {
+// forgetProxy records that no proxy follows the channel any more.
+func (s hookRunner) forgetProxy(ctx context.Context, ch *sdk.Channel) error {
 	return s.saveRecord(ctx, Published{Channel: ch.Name, Revision: ch.Revision})
 }

@@ -22,8 +22,8 @@ type Inventory struct {
 	Alive map[string][]string
 }
 
-// InventoryMaxAge is how long a wait uses an answer of the orchestrator.
-const InventoryMaxAge = 5 * time.Second
+// inventoryMaxAge is how long a wait uses an answer of the orchestrator.
+const inventoryMaxAge = 5 * time.Second
 
 // InventorySource keeps the last answer of the orchestrator. A nil source has no answers.
 type InventorySource struct {
@@ -38,8 +38,8 @@ type inventoryAnswer struct {
 	err       error // Inventory is then that of the previous answer
 }
 
-// NewInventorySource returns a source that calls ask.
-func NewInventorySource(ask func(context.Context) (Inventory, error)) *InventorySource {
+// newInventorySource returns a source that calls ask.
+func newInventorySource(ask func(context.Context) (Inventory, error)) *InventorySource {
 	return &InventorySource{query: ask}
 }
 
@@ -51,14 +51,14 @@ func (s *InventorySource) lastAnswer() *inventoryAnswer {
 	return s.cachedAnswer.Load()
 }
 
-// Refresh asks the orchestrator if the last answer is too old, or from before the given time.
-func (s *InventorySource) Refresh(ctx context.Context, notBefore time.Time) error {
+// refresh asks the orchestrator if the last answer is too old, or from before the given time.
+func (s *InventorySource) refresh(ctx context.Context, notBefore time.Time) error {
 	if err := s.queryMu.LockContext(ctx); err != nil {
 		return err
 	}
 	defer s.queryMu.Unlock()
 	last := s.lastAnswer()
-	if time.Since(last.queriedAt) < InventoryMaxAge && !last.queriedAt.Before(notBefore) {
+	if time.Since(last.queriedAt) < inventoryMaxAge && !last.queriedAt.Before(notBefore) {
 		return last.err
 	}
 	next := &inventoryAnswer{queriedAt: time.Now()}
@@ -91,8 +91,8 @@ func describeLostHost(id sdk.Identity) string {
 	return "host " + id.Host + " is no longer listed for the service"
 }
 
-// RecordDeaths records the processes that are dead according to WithDead and WithInventory.
-func (s *settings) RecordDeaths(r *roster.Roster) {
+// recordDeaths records the processes that are dead according to WithDead and WithInventory.
+func (s *settings) recordDeaths(r *roster.Roster) {
 	if r.StartRevision == 0 {
 		return
 	}

@@ -83,7 +83,7 @@ func TestOrchestratorErrorBlocksWaitsButAbortStillPublishes(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *testCluster) {
 		s, o := startOrchestratedRelease(w, 1)
 		o.withLock(func() { o.err = errors.New("kubectl: forbidden") })
-		<-time.After(InventoryMaxAge)
+		<-time.After(inventoryMaxAge)
 		_, err := s.Abort(w.ctx, "checkout", sdk.Blue, false)
 		_ = mustFail[*WaitError](t, err, "unreadable kubectl: forbidden")
 		if got := w.doc().Share.Blue; got != 0 {

@@ -41,7 +41,7 @@ func (s *Store) SetJavaRouting(ctx context.Context, channel string, applications
 	if err != nil {
 		return op.Doc, err
 	}
-	old, unknown := s.CheckDubboVersions(ctx, applications)
+	old, unknown := s.checkDubboVersions(ctx, applications)
 	if len(old) > 0 {
 		return op.Doc, transition.NewRuleError(transition.RuleStepOrder, op.Doc.Channel, message.Error(fleet.DescribeOldDubbo(old), nil))
 	}
@@ -55,14 +55,14 @@ func (s *Store) SetJavaRouting(ctx context.Context, channel string, applications
 		}
 	}
 	if !reflect.DeepEqual(next.Java, op.Doc.Java) {
-		if err := op.PublishKeepingFence(ctx, next, noteJava.New()); err != nil {
+		if err := op.publishKeepingFence(ctx, next, noteJava.New()); err != nil {
 			return op.Doc, err
 		}
 	}
 	if !op.Doc.IsActive() { // the next activation waits
 		return op.Doc, nil
 	}
-	return op.Doc, op.AwaitConverged(ctx)
+	return op.Doc, op.awaitConverged(ctx)
 }
 
 func sortedSet(names []string) []string { return slices.Compact(slices.Sorted(slices.Values(names))) }

@@ -11,8 +11,8 @@ import (
 // The rules for Java follow from [sdk.Channel.Java], so no backup has them. The methods in this file do
 // nothing for a channel without such rules, or without WithDubboRules.
 
-// WrongJavaRules returns the IDs of the rules that lack the conditions of the channel.
-func (s *Store) WrongJavaRules(ctx context.Context, ch *sdk.Channel) ([]string, error) {
+// wrongJavaRules returns the IDs of the rules that lack the conditions of the channel.
+func (s *Store) wrongJavaRules(ctx context.Context, ch *sdk.Channel) ([]string, error) {
 	return s.reconcileJavaRules(ctx, ch, checkRules)
 }
 
@@ -21,8 +21,8 @@ func (s *Store) RestoreJavaRules(ctx context.Context, ch *sdk.Channel) ([]string
 	return s.reconcileJavaRules(ctx, ch, restoreRules)
 }
 
-// RemoveJavaRules removes the conditions of the channel. Those of other channels stay.
-func (s *Store) RemoveJavaRules(ctx context.Context, ch *sdk.Channel) error {
+// removeJavaRules removes the conditions of the channel. Those of other channels stay.
+func (s *Store) removeJavaRules(ctx context.Context, ch *sdk.Channel) error {
 	_, err := s.reconcileJavaRules(ctx, ch, removeRules)
 	return err
 }

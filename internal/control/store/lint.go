@@ -86,8 +86,8 @@ func readEverything(ctx context.Context, s *Store) (*preflight.Snapshot, error) 
 		all.ForbiddenAdminAPI = b.CheckAdminAPI(ctx)
 	}
 	all.Reports, all.Unreadable = s.backend.Agents(ctx)
-	all.LostContexts, all.Strays = fleet.LostContexts(all.Reports), s.FindStrays(ctx, all.Reports)
-	all.Lost, _ = FindAllLostDocuments(ctx, s, all.Reports) // the next reads report the error
+	all.LostContexts, all.Strays = fleet.LostContexts(all.Reports), s.findStrays(ctx, all.Reports)
+	all.Lost, _ = findAllLostDocuments(ctx, s, all.Reports) // the next reads report the error
 	text, err := s.Documents().Load(ctx, catalog.Index)
 	if err != nil {
 		return nil, message.AboutIndex.NewError(err)
@@ -135,17 +135,17 @@ func readChannel(ctx context.Context, s *Store, doc Doc, all *preflight.Snapshot
 	reports, _ := reporting.ScopeOf(doc.Channel).Select(all.Reports, nil)
 	c := &preflight.Channel{Channel: doc.Channel, Roster: newRoster(reports), NewColor: doc.Gray(), Differences: listDifferences(s, doc.Channel, reports)}
 	readRegistry(ctx, s, c)
-	c.ReleasedMixed = FindReleasedMixed(ctx, s, doc.Channel, reports)
+	c.ReleasedMixed = findReleasedMixed(ctx, s, doc.Channel, reports)
 	c.External, c.OldDubbo = readExternal(ctx, s, doc.Channel, reports, all.Unreadable)
 	if doc.IsActive() {
-		c.Unconverged = c.Roster.ConvergenceBlockers(ToFleetDocument(doc), s.settings.RequiredProcesses)
+		c.Unconverged = c.Roster.ConvergenceBlockers(toFleetDocument(doc), s.settings.RequiredProcesses)
 	}
-	c.WrongJavaRules, c.JavaRulesError = s.WrongJavaRules(ctx, doc.Channel)
+	c.WrongJavaRules, c.JavaRulesError = s.wrongJavaRules(ctx, doc.Channel)
 	if err := s.Hooks().Check(ctx, doc.Channel); errors.Is(err, ErrProxyOutdated) {
 		c.OutdatedProxy, c.ProxyRemedy = err, warnProxy.New(doc.Name)
 	}
 	for _, color := range sdk.Colors {
-		cert, err := CheckCertificate(ctx, s, doc, color, reports)
+		cert, err := checkCertificate(ctx, s, doc, color, reports)
 		if cert != nil && cert.Revoked != nil {
 			c.Revoked = c.Revoked.With(color, cert.Revoked.Why)
 		} else if err != nil {

@@ -14,8 +14,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// ErrNoList means that a list does not exist.
-var ErrNoList = message.DeclareError("rules.list-missing", "no such list")
+// errNoList means that a list does not exist.
+var errNoList = message.DeclareError("rules.list-missing", "no such list")
 
 // ErrListInUse means that rules still name a list.
 var ErrListInUse = errors.New("the list is in use")
@@ -24,7 +24,7 @@ var ErrListInUse = errors.New("the list is in use")
 func (s *Store) List(ctx context.Context, name string) (*condition.List, error) {
 	text, err := s.Documents().Load(ctx, sdk.ListDataID(name))
 	if err == nil && text == "" {
-		err = ErrNoList
+		err = errNoList
 	}
 	if err != nil {
 		return nil, message.AboutList.NewError(name, err)
@@ -89,7 +89,7 @@ func (s *Store) DeleteList(ctx context.Context, name string) error {
 	}
 	text, err := s.Documents().Load(ctx, sdk.ListDataID(name))
 	if _, isListed := rules.Index().Lists[name]; err == nil && text == "" && !isListed {
-		err = ErrNoList
+		err = errNoList
 	}
 	if err != nil {
 		return message.AboutList.NewError(name, err)

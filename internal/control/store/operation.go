@@ -41,7 +41,7 @@ type operation struct {
 func beginOperation(ctx context.Context, s *Store, channel string) (*operation, error) {
 	op, err := loadOperation(ctx, s, channel)
 	if err == nil {
-		op.RecordRevision(ctx)
+		op.recordRevision(ctx)
 	}
 	return op, err
 }
@@ -52,11 +52,11 @@ func loadOperation(ctx context.Context, s *Store, channel string) (*operation, e
 	if err != nil {
 		return nil, err
 	}
-	if err := s.settings.CheckExpectedRevision(doc); err != nil {
+	if err := s.settings.checkExpectedRevision(doc); err != nil {
 		return nil, err
 	}
-	doc.Channel = s.settings.WithCourse(doc.Channel)
-	shared := s.SharedRoster(channel)
+	doc.Channel = s.settings.withCourse(doc.Channel)
+	shared := s.sharedRoster(channel)
 	stored, err := roster.Load(ctx, s.Documents(), doc.Channel)
 	if err != nil && ctx.Err() == nil {
 		s.settings.Warn(channel, message.OfError(err)) // an abort must continue without the stored roster, too
@@ -65,16 +65,16 @@ func loadOperation(ctx context.Context, s *Store, channel string) (*operation, e
 	return &operation{Storage: s, Settings: s.settings, Doc: doc, Roster: shared, Scope: reporting.ScopeOf(doc.Channel), isRosterIncomplete: stored != nil && stored.Unkept > 0}, nil
 }
 
-// RecordRevision adds the revision of the document to the index, if the index is behind.
-func (op *operation) RecordRevision(ctx context.Context) {
+// recordRevision adds the revision of the document to the index, if the index is behind.
+func (op *operation) recordRevision(ctx context.Context) {
 	var err error
 	if op.Doc.Index, err = op.Storage.Documents().RecordRevision(ctx, op.Doc.Name, op.Doc.Revision); err != nil && ctx.Err() == nil {
 		op.Warn(message.OfError(err)) // an abort must continue without the index
 	}
 }
 
-// ReloadDocument continues the operation with the newest document, whoever has published it.
-func (op *operation) ReloadDocument(ctx context.Context) error {
+// reloadDocument continues the operation with the newest document, whoever has published it.
+func (op *operation) reloadDocument(ctx context.Context) error {
 	s := op.Storage.With()
 	s.settings.ExpectedRevision = 0
 	now, err := loadOperation(ctx, s, op.Doc.Name)
@@ -93,8 +93,8 @@ func (op *operation) RequiredProcesses(service string, color sdk.Color) int {
 	return op.Settings.RequiredProcesses(service, color)
 }
 
-// RefuseOrWarn returns the text as an error, or emits it as a warning if the operator allows it.
-func (op *operation) RefuseOrWarn(allowed bool, rule transition.Rule, text message.Message) error {
+// refuseOrWarn returns the text as an error, or emits it as a warning if the operator allows it.
+func (op *operation) refuseOrWarn(allowed bool, rule transition.Rule, text message.Message) error {
 	if !allowed {
 		return transition.NewRuleError(rule, op.Doc.Channel, message.Error(text, nil))
 	}
@@ -102,9 +102,9 @@ func (op *operation) RefuseOrWarn(allowed bool, rule transition.Rule, text messa
 	return nil
 }
 
-// WithoutForce returns a copy of the operation whose waits fail at their limit. The caller must
+// withoutForce returns a copy of the operation whose waits fail at their limit. The caller must
 // copy Doc back if the copy publishes.
-func (op *operation) WithoutForce() *operation {
+func (op *operation) withoutForce() *operation {
 	unforced := *op
 	unforced.Storage = op.Storage.With()
 	unforced.Settings = unforced.Storage.settings

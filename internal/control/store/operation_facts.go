@@ -18,7 +18,7 @@ type stepFacts func(*preflight.Snapshot, *preflight.Channel)
 // Findings runs the checks of a moment on the reports that the operation has read last. The caller holds the lock
 // of the roster.
 func (op *operation) Findings(r *roster.Roster, at preflight.Moment, add stepFacts) preflight.Findings {
-	s := op.Settings.NewSnapshot(op.Doc.Channel, r.Roster)
+	s := op.Settings.newSnapshot(op.Doc.Channel, r.Roster)
 	s.Need, s.Unreadable, s.Channels[0].ListedAddresses = op.RequiredProcesses, op.Unreadable, op.ListedAddresses
 	if add != nil {
 		add(s, s.Channels[0])
@@ -31,13 +31,13 @@ func (op *operation) Check(ctx context.Context, at preflight.Moment, add stepFac
 	var found preflight.Findings
 	op.Roster.WithLock(func(r *roster.Roster) { found = op.Findings(r, at, add) })
 	op.barUncoloredCode(ctx, found)
-	return op.Enforce(found)
+	return op.enforce(found)
 }
 
-// Enforce returns a [*transition.RuleError] if a finding refuses the step. Otherwise it emits the warnings, each one once
+// enforce returns a [*transition.RuleError] if a finding refuses the step. Otherwise it emits the warnings, each one once
 // in an operation. It ignores the findings that make a step wait.
-func (op *operation) Enforce(found preflight.Findings) error {
-	if err := NewRefusal(op.Doc.Channel, found); err != nil {
+func (op *operation) enforce(found preflight.Findings) error {
+	if err := newRefusal(op.Doc.Channel, found); err != nil {
 		return err
 	}
 	for _, f := range found.With(preflight.Warn, preflight.FailAtEnd) {
@@ -49,16 +49,16 @@ func (op *operation) Enforce(found preflight.Findings) error {
 	return nil
 }
 
-// AwaitDeployment is like [operation.Await] for the processes of a deployment. It runs the checks after each read of
+// awaitDeployment is like [operation.Await] for the processes of a deployment. It runs the checks after each read of
 // the reports, so a refusal ends the wait at once. add gets the result of cond.
-func (op *operation) AwaitDeployment(ctx context.Context, what message.Message, cond func(*roster.Roster) []fleet.Blocker, add func([]fleet.Blocker) stepFacts) error {
+func (op *operation) awaitDeployment(ctx context.Context, what message.Message, cond func(*roster.Roster) []fleet.Blocker, add func([]fleet.Blocker) stepFacts) error {
 	ctx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
 	var refusal error
 	search := straySearch{searchedAt: time.Now()}
 	err := op.await(ctx, what, op.Settings.Timeout, func(ctx context.Context) ([]fleet.Blocker, int) {
 		var found preflight.Findings
-		blockers, processes := op.ObserveProcesses(ctx, func(r *roster.Roster) []fleet.Blocker {
+		blockers, processes := op.observeProcesses(ctx, func(r *roster.Roster) []fleet.Blocker {
 			blockers := cond(r)
 			found = op.Findings(r, preflight.Deployed, func(s *preflight.Snapshot, c *preflight.Channel) {
 				s.Strays = search.found
@@ -70,7 +70,7 @@ func (op *operation) AwaitDeployment(ctx context.Context, what message.Message, 
 		})
 		search.update(ctx, op, blockers)
 		op.barUncoloredCode(ctx, found)
-		if refusal = op.Enforce(found); refusal != nil {
+		if refusal = op.enforce(found); refusal != nil {
 			stop(refusal)
 		}
 		return blockers, processes
@@ -90,6 +90,6 @@ type straySearch struct {
 func (s *straySearch) update(ctx context.Context, op *operation, blockers []fleet.Blocker) {
 	lacksProcesses := slices.ContainsFunc(blockers, func(b fleet.Blocker) bool { return b.Kind == fleet.KindShort })
 	if lacksProcesses && time.Since(s.searchedAt) >= straySearchInterval {
-		s.found, s.searchedAt = op.Storage.FindStrays(ctx, op.Reports), time.Now()
+		s.found, s.searchedAt = op.Storage.findStrays(ctx, op.Reports), time.Now()
 	}
 }

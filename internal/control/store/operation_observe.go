@@ -12,9 +12,9 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// ObserveProcesses updates the roster from the current reports. Then it calls f under the roster's lock. It
+// observeProcesses updates the roster from the current reports. Then it calls f under the roster's lock. It
 // returns the blockers that f finds and the number of reports.
-func (op *operation) ObserveProcesses(ctx context.Context, f func(*roster.Roster) []fleet.Blocker) (blockers []fleet.Blocker, processes int) {
+func (op *operation) observeProcesses(ctx context.Context, f func(*roster.Roster) []fleet.Blocker) (blockers []fleet.Blocker, processes int) {
 	reports, err := op.readReports(ctx)
 	var left []string
 	op.Reports = reports
@@ -23,7 +23,7 @@ func (op *operation) ObserveProcesses(ctx context.Context, f func(*roster.Roster
 	if err == nil {
 		var gone []string
 		op.Roster.WithLock(func(r *roster.Roster) { gone = r.UnexplainedAbsences(reports) })
-		left = op.Storage.GoodbyeCache().Read(ctx, op.Storage.backend, gone)
+		left = op.Storage.goodbyeCache().Read(ctx, op.Storage.backend, gone)
 	}
 	op.Roster.WithLock(func(r *roster.Roster) {
 		if err == nil || len(reports) > 0 {
@@ -37,7 +37,7 @@ func (op *operation) ObserveProcesses(ctx context.Context, f func(*roster.Roster
 	}
 	op.Roster.WithLock(func(r *roster.Roster) {
 		if err == nil {
-			op.Settings.RecordDeaths(r)
+			op.Settings.recordDeaths(r)
 		}
 		r.AllowDeclaredDeadToDisappear(op.Settings.DeadBootIDs)
 		if err == nil && op.ignoresMissing() {
@@ -56,7 +56,7 @@ func (op *operation) ObserveProcesses(ctx context.Context, f func(*roster.Roster
 // ignoresMissing reports whether waits continue without the missing processes. Just after an outage they do not:
 // those processes are reconnecting, and may still send requests by older rules.
 func (op *operation) ignoresMissing() bool {
-	return op.Settings.Course != nil && op.Settings.Course.IgnoresMissing && !op.IsOutage()
+	return op.Settings.Course != nil && op.Settings.Course.IgnoresMissing && !op.isOutage()
 }
 
 // excuseMissing ends the wait for lost processes, and for reconnecting ones as [operation.AwaitsMissingSince] says.
@@ -69,9 +69,9 @@ func (op *operation) excuseMissing(r *roster.Roster) {
 	})
 }
 
-// TimeLeftToReconnect returns how long the operation may still wait for a missing process that it ignores afterwards.
+// timeLeftToReconnect returns how long the operation may still wait for a missing process that it ignores afterwards.
 // It is not positive if there is no such process.
-func (op *operation) TimeLeftToReconnect() time.Duration {
+func (op *operation) timeLeftToReconnect() time.Duration {
 	if !op.ignoresMissing() {
 		return 0
 	}
@@ -88,13 +88,13 @@ func (op *operation) View(r *roster.Roster) fleet.View {
 	return r.View(op.Doc.Channel, op.Storage.Documents().State.OutageEnd(), time.Now())
 }
 
-// IsOutage returns [fleet.View.IsOutage]. It needs no roster.
-func (op *operation) IsOutage() bool {
+// isOutage returns [fleet.View.IsOutage]. It needs no roster.
+func (op *operation) isOutage() bool {
 	return fleet.View{Now: time.Now(), OutageEnd: op.Storage.Documents().State.OutageEnd()}.IsOutage()
 }
 
-// NoBlockers is a condition that is always met. With it, ObserveProcesses asks the orchestrator as for a wait.
-func NoBlockers(*roster.Roster) []fleet.Blocker { return nil }
+// noBlockers is a condition that is always met. With it, ObserveProcesses asks the orchestrator as for a wait.
+func noBlockers(*roster.Roster) []fleet.Blocker { return nil }
 
 // refreshInventory gets an answer that is newer than the disappearance of every missing process.
 func (op *operation) refreshInventory(ctx context.Context) []fleet.Blocker {
@@ -103,30 +103,30 @@ func (op *operation) refreshInventory(ctx context.Context) []fleet.Blocker {
 	}
 	var newest time.Time
 	op.Roster.WithLock(func(r *roster.Roster) { newest = r.LastDisappearance() })
-	if err := op.Settings.Inventory.Refresh(ctx, newest); err != nil {
+	if err := op.Settings.Inventory.refresh(ctx, newest); err != nil {
 		return []fleet.Blocker{{Kind: fleet.KindUnreadable, Detail: message.OfError(err)}}
 	}
 	return nil
 }
 
-// SaveRoster stores the roster. An error must stop only the start of a release and
+// saveRoster stores the roster. An error must stop only the start of a release and
 // Store.DeclareDead; other operations call TrySaveRoster.
-func (op *operation) SaveRoster(ctx context.Context, now bool) error {
+func (op *operation) saveRoster(ctx context.Context, now bool) error {
 	return op.Roster.Save(ctx, op.Storage.Documents(), op.Doc.Channel, now, op.Warn)
 }
 
-// TrySaveRoster stores the roster like SaveRoster, but emits an event instead of returning an
+// trySaveRoster stores the roster like SaveRoster, but emits an event instead of returning an
 // error.
-func (op *operation) TrySaveRoster(ctx context.Context, now bool) {
-	err := op.SaveRoster(ctx, now)
+func (op *operation) trySaveRoster(ctx context.Context, now bool) {
+	err := op.saveRoster(ctx, now)
 	if warned := op.Roster.HasSaveFailed.Swap(err != nil); err != nil && !warned && ctx.Err() == nil {
 		op.Warn(message.OfError(err))
 	}
 }
 
-// CompareColors compares the colours by the reports that the operation has read last. A missing process
+// compareColors compares the colours by the reports that the operation has read last. A missing process
 // counts with its last report, and makes its service unknown if there is none.
-func (op *operation) CompareColors(ch *sdk.Channel) (c *difference.Comparison) {
+func (op *operation) compareColors(ch *sdk.Channel) (c *difference.Comparison) {
 	op.Roster.WithLock(func(r *roster.Roster) {
 		present, missing := r.PresentAndMissing()
 		missing = fleet.WithoutWaived(ch, missing)
@@ -140,7 +140,7 @@ func (op *operation) CompareColors(ch *sdk.Channel) (c *difference.Comparison) {
 			}
 		}
 		c = difference.Compare(ch, reports, func(service string, color sdk.Color) bool {
-			return ch.IsWaived(service, color) || !isUnknown[service] && op.Settings.MayHaveNoProcess(service, color)
+			return ch.IsWaived(service, color) || !isUnknown[service] && op.Settings.mayHaveNoProcess(service, color)
 		})
 	})
 	return c

@@ -17,7 +17,7 @@ import (
 func (op *operation) collectProof(ctx context.Context, next *sdk.Channel) (p transition.Proof, err error) {
 	p.Forced = op.Settings.Force
 	if next.IsActive() && (!op.Doc.IsActive() || !transition.HaveSameServices(op.Doc.Channel, next)) {
-		if p.Claimed, err = op.Storage.OwnsServices(ctx, next); err != nil {
+		if p.Claimed, err = op.Storage.ownsServices(ctx, next); err != nil {
 			return p, err
 		}
 	}

@@ -17,20 +17,20 @@ func (op *operation) Publish(ctx context.Context, next *sdk.Channel, stepErr err
 	if err := op.setFence(next); err != nil {
 		return err
 	}
-	if next = op.Settings.WithCourse(next); !next.IsActive() {
+	if next = op.Settings.withCourse(next); !next.IsActive() {
 		next.Waived, next.Release.Back = nil, false
 	}
 	if !next.IsActive() || op.Settings.AllowNeutral {
 		next.Barred = nil
 	}
-	AllowAnyVersion(next, func(string) bool { return op.Settings.AllowMixedVersions })
+	allowAnyVersion(next, func(string) bool { return op.Settings.AllowMixedVersions })
 	op.recordComparison(next)
 	op.recordReporting(next)
-	return op.PublishKeepingFence(ctx, next, note)
+	return op.publishKeepingFence(ctx, next, note)
 }
 
-// PublishKeepingFence publishes a change that does not fence off the process that runs the release.
-func (op *operation) PublishKeepingFence(ctx context.Context, next *sdk.Channel, note message.Message) error {
+// publishKeepingFence publishes a change that does not fence off the process that runs the release.
+func (op *operation) publishKeepingFence(ctx context.Context, next *sdk.Channel, note message.Message) error {
 	next.Drains = transition.RemainingDrains(op.Doc.Channel, next)
 	if c := next.Standby; c != sdk.Neutral && (next.StageOf(c) != sdk.Registered || !next.Drains.Of(c).Since.IsZero()) {
 		next.Standby = sdk.Neutral
@@ -42,9 +42,9 @@ func (op *operation) PublishKeepingFence(ctx context.Context, next *sdk.Channel,
 	if err := transition.Check(op.Doc.Channel, next, proof); err != nil {
 		return err
 	}
-	doc, err := op.Storage.PublishAndArchive(ctx, next, op.Doc.Text, note, op.lowestConvergedRevision())
+	doc, err := op.Storage.publishAndArchive(ctx, next, op.Doc.Text, note, op.lowestConvergedRevision())
 	if doc.Channel != nil {
-		doc.Channel = op.Settings.WithCourse(doc.Channel)
+		doc.Channel = op.Settings.withCourse(doc.Channel)
 		op.Doc, op.documentCheckedAt = doc, time.Now()
 	}
 	return err
@@ -64,13 +64,13 @@ func (op *operation) setFence(next *sdk.Channel) error {
 	return nil
 }
 
-// RequestNewReports makes every process send a new report, and waits for the reports.
-func (op *operation) RequestNewReports(ctx context.Context, note message.Message) error {
+// requestNewReports makes every process send a new report, and waits for the reports.
+func (op *operation) requestNewReports(ctx context.Context, note message.Message) error {
 	next, err := transition.RequestReports(op.Doc.Channel)
 	if err := op.Publish(ctx, next, err, note); err != nil {
 		return err
 	}
-	return op.AwaitConverged(ctx)
+	return op.awaitConverged(ctx)
 }
 
 // recordComparison writes into the next document what each colour lacks, so that no process waits for it, and
@@ -78,7 +78,7 @@ func (op *operation) RequestNewReports(ctx context.Context, note message.Message
 func (op *operation) recordComparison(next *sdk.Channel) {
 	var ramps func(kind, service, name string) bool
 	if course := op.Settings.Course; course != nil {
-		if ramps = RampsIn(course, next); ramps == nil {
+		if ramps = rampsIn(course, next); ramps == nil {
 			next.WorkRamp = nil
 		}
 	}
@@ -86,7 +86,7 @@ func (op *operation) recordComparison(next *sdk.Channel) {
 	case !next.IsActive():
 		next.Lacks, next.WorkRamp = nil, nil
 	case op.hasReports:
-		c := op.CompareColors(next)
+		c := op.compareColors(next)
 		if next.Lacks = c.MissingParts(); ramps != nil {
 			next.WorkRamp = c.WorkRamp(next.Release.Stable.Other(), ramps)
 		}

@@ -19,7 +19,7 @@ func (op *operation) ReadRegistry(ctx context.Context) error {
 		return message.AboutChannel.NewError(op.Doc.Name, err)
 	}
 	var hosts map[string]int
-	op.ListedAddresses, hosts = SummarizeInstances(all)
+	op.ListedAddresses, hosts = summarizeInstances(all)
 	records := 0
 	for _, list := range all {
 		records += len(list)
@@ -34,8 +34,8 @@ func (op *operation) ReadRegistry(ctx context.Context) error {
 	return nil
 }
 
-// SummarizeInstances returns the addresses of each service, and the number of hosts by service/colour.
-func SummarizeInstances(all map[string][]Instance) (addresses map[string][]string, hosts map[string]int) {
+// summarizeInstances returns the addresses of each service, and the number of hosts by service/colour.
+func summarizeInstances(all map[string][]Instance) (addresses map[string][]string, hosts map[string]int) {
 	addresses, hosts = map[string][]string{}, map[string]int{}
 	isCounted := map[[2]string]bool{}
 	for service, list := range all {

@@ -14,19 +14,19 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// FindCallers reads all reports once, to find the services that the release does not depend on. During a release
+// findCallers reads all reports once, to find the services that the release does not depend on. During a release
 // it only adds callers. The next publish records the result.
-func (op *operation) FindCallers(ctx context.Context) {
+func (op *operation) findCallers(ctx context.Context) {
 	candidates := op.Scope.Unrelated
 	if !op.Doc.IsActive() {
-		candidates = op.Storage.ServicesOfOtherChannels(ctx, op.Doc.Channel)
+		candidates = op.Storage.servicesOfOtherChannels(ctx, op.Doc.Channel)
 	}
 	if len(candidates) == 0 {
 		return
 	}
-	reports, err := op.Storage.ReadScope(ctx, reporting.Scope{})
+	reports, err := op.Storage.readScope(ctx, reporting.Scope{})
 	unreadable := reportread.Services(err)
-	op.Scope = reporting.FindScope(op.Settings.ExtendServices(slices.Clone(op.Doc.Services)), candidates, unreadable, reports)
+	op.Scope = reporting.FindScope(op.Settings.extendServices(slices.Clone(op.Doc.Services)), candidates, unreadable, reports)
 	if ignored := slices.DeleteFunc(unreadable, op.Scope.Includes); len(ignored) > 0 {
 		op.Warn(textForeignReportsUnreadable.New(strings.Join(ignored, ", ")))
 	}
@@ -56,9 +56,9 @@ func (op *operation) recordReporting(next *sdk.Channel) {
 // readReports reads the reports in the scope, and the stored roster if [loadOperation] has left that out.
 func (op *operation) readReports(ctx context.Context) ([]sdk.Report, error) {
 	reports, err := op.Storage.ReadReports(ctx, op.Scope)
-	scope := op.Storage.ExcludeUnreadable(ctx, op.Doc.Channel, op.Scope, err)
+	scope := op.Storage.excludeUnreadable(ctx, op.Doc.Channel, op.Scope, err)
 	if op.isRosterIncomplete {
-		stored, err := op.Storage.LoadRoster(ctx, op.Doc.Channel)
+		stored, err := op.Storage.loadRoster(ctx, op.Doc.Channel)
 		if err != nil {
 			return nil, err
 		}
@@ -81,7 +81,7 @@ func (op *operation) DownServices(ctx context.Context, color sdk.Color) (down []
 			return nil
 		}
 	}
-	if unreadable, _ := op.ObserveProcesses(ctx, nil); len(unreadable) == 0 {
+	if unreadable, _ := op.observeProcesses(ctx, nil); len(unreadable) == 0 {
 		op.Roster.WithLock(func(r *roster.Roster) { down = r.DownServiceBlockers(op.Doc.Channel, color, op.RequiredProcesses) })
 	}
 	return down

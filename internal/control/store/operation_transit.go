@@ -11,9 +11,9 @@ import (
 // stall all releases, and an abort stays within DefaultAbortLimit.
 const maxReportedTimeout = 20 * time.Second
 
-// MaxCallTransitTime returns how long a call can be on its way without being counted. Reports only raise
+// maxCallTransitTime returns how long a call can be on its way without being counted. Reports only raise
 // the default, because HTTP clients and callers without the SDK report no timeout.
-func (op *operation) MaxCallTransitTime() time.Duration {
+func (op *operation) maxCallTransitTime() time.Duration {
 	if op.Settings.IsTransitTimeSet {
 		return op.Settings.TransitTime
 	}

@@ -17,12 +17,12 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// ConvergenceBlockers returns the blockers of the condition that all expected processes follow the
+// convergenceBlockers returns the blockers of the condition that all expected processes follow the
 // document.
-func (op *operation) ConvergenceBlockers(r *roster.Roster) []fleet.Blocker {
-	doc := ToFleetDocument(op.Doc)
-	if op.Settings.ProtectsUsers() {
-		doc.Channel = op.WaiveFaultyServices(r, op.Settings.Course.MayCross)
+func (op *operation) convergenceBlockers(r *roster.Roster) []fleet.Blocker {
+	doc := toFleetDocument(op.Doc)
+	if op.Settings.protectsUsers() {
+		doc.Channel = op.waiveFaultyServices(r, op.Settings.Course.MayCross)
 	}
 	blockers := r.ConvergenceBlockers(doc, op.RequiredProcesses)
 	if c := op.Settings.Course; c != nil && c.DefersMissing {
@@ -31,12 +31,12 @@ func (op *operation) ConvergenceBlockers(r *roster.Roster) []fleet.Blocker {
 	return fleet.SortBlockers(blockers)
 }
 
-// WaiveFaultyServices returns a copy of the document for one check. It waives the services that lack processes or have
+// waiveFaultyServices returns a copy of the document for one check. It waives the services that lack processes or have
 // a wrong version, if their calls may use the other colour. Their callers would never converge.
-func (op *operation) WaiveFaultyServices(r *roster.Roster, mayCross func(service string) bool) *sdk.Channel {
+func (op *operation) waiveFaultyServices(r *roster.Roster, mayCross func(service string) bool) *sdk.Channel {
 	ch := op.Doc.Clone()
 	faults := slices.Concat(r.TooFewProcessesBlockers(ch, op.RequiredProcesses), r.WrongVersionBlockers(ch, sdk.Blue), r.WrongVersionBlockers(ch, sdk.Green))
-	SetWaived(ch, func(service string, color sdk.Color) bool {
+	setWaived(ch, func(service string, color sdk.Color) bool {
 		isFaulty := slices.ContainsFunc(faults, func(b fleet.Blocker) bool { return b.Service == service && b.Color == color })
 		if isFaulty && mayCross(service) {
 			return true
@@ -46,9 +46,9 @@ func (op *operation) WaiveFaultyServices(r *roster.Roster, mayCross func(service
 	return ch
 }
 
-// IsInterchangeable reports whether the calls to a service may use either colour: the rules allow that, and expect the
+// isInterchangeable reports whether the calls to a service may use either colour: the rules allow that, and expect the
 // same version on both. If all versions are equal, they do not show which services have changed, and the result is false.
-func (op *operation) IsInterchangeable(service string) bool {
+func (op *operation) isInterchangeable(service string) bool {
 	versions := op.Doc.Versions
 	if op.Doc.WhenEmpty == sdk.Fail || versions == nil {
 		return false
@@ -56,9 +56,9 @@ func (op *operation) IsInterchangeable(service string) bool {
 	return versions.Blue[service] == versions.Green[service] && !maps.Equal(versions.Blue, versions.Green)
 }
 
-// BlockersOfPresent is like ConvergenceBlockers without the missing processes.
-func (op *operation) BlockersOfPresent(r *roster.Roster) []fleet.Blocker {
-	return slices.DeleteFunc(op.ConvergenceBlockers(r), isMissing)
+// blockersOfPresent is like ConvergenceBlockers without the missing processes.
+func (op *operation) blockersOfPresent(r *roster.Roster) []fleet.Blocker {
+	return slices.DeleteFunc(op.convergenceBlockers(r), isMissing)
 }
 
 func isMissing(b fleet.Blocker) bool { return b.Kind == fleet.KindMissing }
@@ -66,7 +66,7 @@ func isMissing(b fleet.Blocker) bool { return b.Kind == fleet.KindMissing }
 // Await waits until cond returns no blockers. It ends early if the limit is exceeded (unless
 // forced), if another author replaces the document, or if the context ends.
 func (op *operation) Await(ctx context.Context, what message.Message, limit time.Duration, cond func(*roster.Roster) []fleet.Blocker) error {
-	return op.await(ctx, what, limit, func(ctx context.Context) ([]fleet.Blocker, int) { return op.ObserveProcesses(ctx, cond) })
+	return op.await(ctx, what, limit, func(ctx context.Context) ([]fleet.Blocker, int) { return op.observeProcesses(ctx, cond) })
 }
 
 // await is [operation.Await] with a function that returns the results of [operation.ObserveProcesses].
@@ -81,7 +81,7 @@ func (op *operation) await(ctx context.Context, what message.Message, limit time
 			began := time.Now()
 			blockers, processes = observe(ctx)
 			readTime = time.Since(began)
-			op.TrySaveRoster(ctx, len(blockers) == 0)
+			op.trySaveRoster(ctx, len(blockers) == 0)
 			return blockers, nil
 		},
 		Blocked: func(s waitState) error {
@@ -95,7 +95,7 @@ func (op *operation) await(ctx context.Context, what message.Message, limit time
 		}
 		op.ForcedWaits = append(op.ForcedWaits, fmt.Sprintf("%s at revision %d: %s", what, op.Doc.Revision, fleet.Summarize(end.Blockers)))
 	}
-	op.Settings.Emit(Passed{Channel: op.Doc.Name, Revision: op.Doc.Revision, What: what, Took: end.After, Processes: processes, Forced: end.Blockers})
+	op.Settings.emit(Passed{Channel: op.Doc.Name, Revision: op.Doc.Revision, What: what, Took: end.After, Processes: processes, Forced: end.Blockers})
 	return nil
 }
 
@@ -109,9 +109,9 @@ func (op *operation) newWaitError(what message.Message, end waitState) error {
 func (op *operation) emitWaitEvents(what message.Message, limit time.Duration, s waitState) {
 	if s.Changed {
 		op.lastProgressAt = time.Now()
-		op.Settings.Emit(Waiting{Channel: op.Doc.Name, Revision: op.Doc.Revision, What: what, Holds: s.Blockers})
+		op.Settings.emit(Waiting{Channel: op.Doc.Name, Revision: op.Doc.Revision, What: what, Holds: s.Blockers})
 	}
-	op.EmitProgress(what, s.After, limit, s.Blockers)
+	op.emitProgress(what, s.After, limit, s.Blockers)
 }
 
 const (
@@ -146,24 +146,24 @@ func (op *operation) checkDocumentNotReplaced(ctx context.Context) error {
 	return textReplaced.NewError(sdk.ErrConflict)
 }
 
-// AwaitConverged waits until all expected processes have converged, within the store's limit.
-func (op *operation) AwaitConverged(ctx context.Context) error {
-	return op.Await(ctx, waitConverged.New(), op.Settings.Timeout, op.ConvergenceBlockers)
+// awaitConverged waits until all expected processes have converged, within the store's limit.
+func (op *operation) awaitConverged(ctx context.Context) error {
+	return op.Await(ctx, waitConverged.New(), op.Settings.Timeout, op.convergenceBlockers)
 }
 
 // registryReadInterval is the interval between two reads of the registry in a wait.
 const registryReadInterval = 2 * time.Second
 
-// AwaitBeforePublish waits for a condition that must be true before the first publish. It reads the
+// awaitBeforePublish waits for a condition that must be true before the first publish. It reads the
 // process reports and the registry, if there is one.
-func (op *operation) AwaitBeforePublish(ctx context.Context, what message.Message, cond func(*roster.Roster) []fleet.Blocker) error {
+func (op *operation) awaitBeforePublish(ctx context.Context, what message.Message, cond func(*roster.Roster) []fleet.Blocker) error {
 	end, err := barrier.Barrier[fleet.Blocker]{
 		Limit: op.Settings.Timeout, Elapsed: op.Storage.Documents().StartStopwatch(), Interval: barrier.FixedInterval[fleet.Blocker](registryReadInterval),
 		Check: func(ctx context.Context) ([]fleet.Blocker, error) {
 			if err := op.ReadRegistry(ctx); err != nil {
 				return nil, err
 			}
-			blockers, _ := op.ObserveProcesses(ctx, cond)
+			blockers, _ := op.observeProcesses(ctx, cond)
 			return blockers, nil
 		},
 		Blocked: func(s waitState) error { op.emitWaitEvents(what, op.Settings.Timeout, s); return nil },
@@ -183,8 +183,8 @@ func (op *operation) Delay(ctx context.Context, purpose message.Message, d time.
 	if d <= 0 {
 		return nil
 	}
-	op.AnnounceDelay(purpose, d)
-	for began := time.Now(); time.Since(began) < d; op.EmitProgress(purpose, time.Since(began), d, nil) {
+	op.announceDelay(purpose, d)
+	for began := time.Now(); time.Since(began) < d; op.emitProgress(purpose, time.Since(began), d, nil) {
 		left := d - time.Since(began)
 		if op.Settings.ProgressInterval > 0 {
 			left = min(left, op.Settings.ProgressInterval)
@@ -196,16 +196,16 @@ func (op *operation) Delay(ctx context.Context, purpose message.Message, d time.
 	return context.Cause(ctx)
 }
 
-// EmitProgress emits a [Progress] event if the interval of WithProgress has passed.
-func (op *operation) EmitProgress(what message.Message, after, limit time.Duration, blockers []fleet.Blocker) {
+// emitProgress emits a [Progress] event if the interval of WithProgress has passed.
+func (op *operation) emitProgress(what message.Message, after, limit time.Duration, blockers []fleet.Blocker) {
 	if op.Settings.ProgressInterval > 0 && time.Since(op.lastProgressAt) >= op.Settings.ProgressInterval {
 		op.lastProgressAt = time.Now()
-		op.Settings.Emit(Progress{Channel: op.Doc.Name, What: what, After: after, Limit: limit, Holds: blockers})
+		op.Settings.emit(Progress{Channel: op.Doc.Name, What: what, After: after, Limit: limit, Holds: blockers})
 	}
 }
 
-// AnnounceDelay emits the event that begins a wait for a fixed time.
-func (op *operation) AnnounceDelay(purpose message.Message, d time.Duration) {
-	op.Settings.Emit(Settling{Channel: op.Doc.Name, What: purpose, For: d})
+// announceDelay emits the event that begins a wait for a fixed time.
+func (op *operation) announceDelay(purpose message.Message, d time.Duration) {
+	op.Settings.emit(Settling{Channel: op.Doc.Name, What: purpose, For: d})
 	op.lastProgressAt = time.Now()
 }

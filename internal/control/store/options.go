@@ -123,7 +123,7 @@ func WithDead(boots ...string) Option {
 // 5 s old, and after a process has disappeared. So the store follows an autoscaler during a release.
 // An error blocks the wait until the function answers again. [WithReplicas] has priority.
 func WithInventory(ask func(context.Context) (Inventory, error)) Option {
-	source := NewInventorySource(ask)
+	source := newInventorySource(ask)
 	return optionFunc(func(c *settings) { c.Inventory = source })
 }
 

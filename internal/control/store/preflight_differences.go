@@ -11,31 +11,31 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// exportTimeout limits [AwaitInterfaces].
+// exportTimeout limits [awaitInterfaces].
 const exportTimeout = 10 * time.Second
 
-// AwaitInterfaces waits a moment for interfaces that a colour lacks although they are still called. A new process
+// awaitInterfaces waits a moment for interfaces that a colour lacks although they are still called. A new process
 // reports before it has exported them, and they would count as removed. It reports whether it has waited.
-func AwaitInterfaces(ctx context.Context, op *operation, color sdk.Color) (hasWaited bool) {
+func awaitInterfaces(ctx context.Context, op *operation, color sdk.Color) (hasWaited bool) {
 	if op.Doc.Release.Stable == color || op.Settings.Force {
 		return false
 	}
 	isMissing := func(d difference.Difference) bool { return d.Kind == "interface" && !d.Refusal.IsZero() }
-	for began := time.Now(); slices.ContainsFunc(op.Settings.Differences(op.CompareColors(op.Doc.Channel), color), isMissing); hasWaited = true {
+	for began := time.Now(); slices.ContainsFunc(op.Settings.Differences(op.compareColors(op.Doc.Channel), color), isMissing); hasWaited = true {
 		if time.Since(began) >= exportTimeout || !pause.For(ctx, op.Settings.PollInterval) {
 			break
 		}
-		op.ObserveProcesses(ctx, nil)
+		op.observeProcesses(ctx, nil)
 	}
 	return hasWaited
 }
 
-// CheckOpening runs the checks for a colour that comes in, and emits how it differs from the other one. The checks
+// checkOpening runs the checks for a colour that comes in, and emits how it differs from the other one. The checks
 // get the differences only if the colour has the new code for certain.
-func CheckOpening(ctx context.Context, op *operation, color sdk.Color, isWayBack bool) error {
+func checkOpening(ctx context.Context, op *operation, color sdk.Color, isWayBack bool) error {
 	var list []difference.Difference
 	if op.Doc.Release.Stable != color {
-		list = op.Settings.Differences(op.CompareColors(op.Doc.Channel), color)
+		list = op.Settings.Differences(op.compareColors(op.Doc.Channel), color)
 	}
 	err := op.Check(ctx, preflight.Open, func(s *preflight.Snapshot, c *preflight.Channel) {
 		s.IsWayBack, c.NewColor = s.IsWayBack || isWayBack, color
@@ -44,18 +44,18 @@ func CheckOpening(ctx context.Context, op *operation, color sdk.Color, isWayBack
 		}
 	})
 	if err == nil && len(list) > 0 {
-		op.Settings.Emit(Compared{Channel: op.Doc.Name, Color: color, Differences: list})
+		op.Settings.emit(Compared{Channel: op.Doc.Name, Color: color, Differences: list})
 	}
 	return err
 }
 
-// CheckDifferences returns an error if the next document gives a colour more traffic that it cannot
+// checkDifferences returns an error if the next document gives a colour more traffic that it cannot
 // get safely. The colour with the old code can always get traffic.
-func CheckDifferences(ctx context.Context, op *operation, next *sdk.Channel) error {
+func checkDifferences(ctx context.Context, op *operation, next *sdk.Channel) error {
 	for _, color := range sdk.Colors {
 		if gains(color, op.Doc.Share, next.Share) && op.Doc.Stage.Of(color) < sdk.Full && color != op.Doc.Release.Stable {
-			op.ObserveProcesses(ctx, nil)
-			list := op.CompareColors(op.Doc.Channel).List(color)
+			op.observeProcesses(ctx, nil)
+			list := op.compareColors(op.Doc.Channel).List(color)
 			return op.Check(ctx, preflight.Share, func(_ *preflight.Snapshot, c *preflight.Channel) { c.NewColor, c.Differences = color, list })
 		}
 	}

@@ -14,11 +14,11 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// AwaitNoFaults blocks a step while a colour has a fault. share is the split that the step relies on.
+// awaitNoFaults blocks a step while a colour has a fault. share is the split that the step relies on.
 // An operator may take traffic from a colour that is down, and all traffic from any colour. A release
 // with a plan needs both colours, because it must be able to abort. A move that protects users waits only for
 // services whose calls cannot use the other colour. The way back waits only for the colour that gains traffic.
-func AwaitNoFaults(ctx context.Context, op *operation, share sdk.PerColor[int]) error {
+func awaitNoFaults(ctx context.Context, op *operation, share sdk.PerColor[int]) error {
 	if !op.Doc.IsActive() {
 		return nil
 	}
@@ -33,7 +33,7 @@ func AwaitNoFaults(ctx context.Context, op *operation, share sdk.PerColor[int]) 
 	findBlockers := func(r *roster.Roster) []fleet.Blocker {
 		findings = op.Findings(r, preflight.Share, nameGainingColor)
 		faults := findings.Blockers()
-		if op.Settings.ProtectsUsers() {
+		if op.Settings.protectsUsers() {
 			return blockersOfProtection(op, faults, share)
 		}
 		if op.Settings.IsWayBack(op.Doc.Channel) {
@@ -45,13 +45,13 @@ func AwaitNoFaults(ctx context.Context, op *operation, share sdk.PerColor[int]) 
 		})
 	}
 	var found []fleet.Blocker
-	op.ObserveProcesses(ctx, nil)
+	op.observeProcesses(ctx, nil)
 	op.Roster.WithLock(func(r *roster.Roster) { found = findBlockers(r) })
-	if err := op.Enforce(findings); err != nil || len(found) == 0 {
+	if err := op.enforce(findings); err != nil || len(found) == 0 {
 		return err
 	}
-	if op.Settings.ProtectsUsers() && op.Doc.WhenEmpty == sdk.Fail { // operators must learn of it at once
-		return op.RefuseOrWarn(op.Settings.Force, transition.RuleS2, textCallsWouldFail.New(fleet.DescribeAll(found)))
+	if op.Settings.protectsUsers() && op.Doc.WhenEmpty == sdk.Fail { // operators must learn of it at once
+		return op.refuseOrWarn(op.Settings.Force, transition.RuleS2, textCallsWouldFail.New(fleet.DescribeAll(found)))
 	}
 	return op.Await(ctx, waitRightVersion.New(), op.Settings.Timeout, findBlockers)
 }
@@ -66,27 +66,27 @@ func blockersOfProtection(op *operation, faults []fleet.Blocker, share sdk.PerCo
 	down := slices.DeleteFunc(faults, func(b fleet.Blocker) bool {
 		return b.Kind != fleet.KindDown || !gains(b.Color, op.Doc.Share, share)
 	})
-	if MayBypass(op, down) {
+	if mayBypass(op, down) {
 		return nil
 	}
 	return down
 }
 
-// MayBypass reports whether a colour may get traffic although some of its services are down. The other colour then
+// mayBypass reports whether a colour may get traffic although some of its services are down. The other colour then
 // answers their calls. A colour without any service has nothing to offer.
-func MayBypass(op *operation, down []fleet.Blocker) bool {
-	if !op.Settings.ProtectsUsers() || op.Doc.WhenEmpty == sdk.Fail {
+func mayBypass(op *operation, down []fleet.Blocker) bool {
+	if !op.Settings.protectsUsers() || op.Doc.WhenEmpty == sdk.Fail {
 		return false
 	}
 	isNeeded := func(b fleet.Blocker) bool { return !op.Settings.Course.MayCross(b.Service) }
 	return len(down) < len(op.Doc.Services) && !slices.ContainsFunc(down, isNeeded)
 }
 
-// FindDownServices returns the services that have lost all processes of a colour. Reports that cannot be read prove
+// findDownServices returns the services that have lost all processes of a colour. Reports that cannot be read prove
 // nothing, so they do not stop an abort. Just after an outage, it first gives the processes their time to reconnect.
-func FindDownServices(ctx context.Context, op *operation, color sdk.Color) ([]fleet.Blocker, error) {
+func findDownServices(ctx context.Context, op *operation, color sdk.Color) ([]fleet.Blocker, error) {
 	down := op.DownServices(ctx, color)
-	for ; len(down) > 0 && !op.Settings.Force && op.IsOutage(); down = op.DownServices(ctx, color) {
+	for ; len(down) > 0 && !op.Settings.Force && op.isOutage(); down = op.DownServices(ctx, color) {
 		if !pause.For(ctx, time.Second) {
 			return nil, context.Cause(ctx)
 		}
@@ -94,10 +94,10 @@ func FindDownServices(ctx context.Context, op *operation, color sdk.Color) ([]fl
 	return fleet.SortBlockers(down), nil
 }
 
-// RefuseDownServices returns an error if services are down on the colour that would get all traffic.
-func RefuseDownServices(op *operation, down []fleet.Blocker) error {
+// refuseDownServices returns an error if services are down on the colour that would get all traffic.
+func refuseDownServices(op *operation, down []fleet.Blocker) error {
 	if len(down) == 0 {
 		return nil
 	}
-	return op.RefuseOrWarn(op.Settings.Force, transition.RuleS2, textCannotTakeAll.New(message.Color(down[0].Color), fleet.DescribeAll(down)))
+	return op.refuseOrWarn(op.Settings.Force, transition.RuleS2, textCannotTakeAll.New(message.Color(down[0].Color), fleet.DescribeAll(down)))
 }

@@ -8,9 +8,9 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// NewSnapshot returns the snapshot of one channel with what the options and the roster know. The caller holds the
+// newSnapshot returns the snapshot of one channel with what the options and the roster know. The caller holds the
 // lock of the roster until it has run the checks.
-func (s *settings) NewSnapshot(ch *sdk.Channel, r *fleet.Roster) *preflight.Snapshot {
+func (s *settings) newSnapshot(ch *sdk.Channel, r *fleet.Roster) *preflight.Snapshot {
 	snapshot := &preflight.Snapshot{
 		Now: time.Now(), Channels: []*preflight.Channel{{Channel: ch, Added: s.AddedOrRemovedServices, Roster: r}},
 		IsWayBack: s.IsWayBack(ch), Need: s.RequiredProcesses, IsUnchanged: s.IsUnchanged,

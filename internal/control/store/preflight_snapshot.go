@@ -16,30 +16,30 @@ import (
 // of control. It changes nothing, and leaves out the facts that it cannot read, apart from the index.
 func (s *Store) ReadSetup(ctx context.Context, ch *sdk.Channel) (*preflight.Snapshot, error) {
 	reports, unreadable := s.ChannelReports(ctx, ch)
-	addFacts, err := ReadFactsForBeginning(ctx, s, ch, reports, unreadable)
+	addFacts, err := readFactsForBeginning(ctx, s, ch, reports, unreadable)
 	if err != nil {
 		return nil, err
 	}
-	snapshot := s.settings.NewSnapshot(s.settings.WithCourse(ch), newRoster(reports))
+	snapshot := s.settings.newSnapshot(s.settings.withCourse(ch), newRoster(reports))
 	snapshot.Reports, snapshot.Unreadable = reports, unreadable
 	addFacts(snapshot, snapshot.Channels[0])
 	readRegistry(ctx, s, snapshot.Channels[0])
 	return snapshot, nil
 }
 
-// ReadFactsForBeginning reads what the checks before the first publish need, apart from the reports and the
+// readFactsForBeginning reads what the checks before the first publish need, apart from the reports and the
 // instances of the channel. The result adds it to a snapshot.
-func ReadFactsForBeginning(ctx context.Context, s *Store, ch *sdk.Channel, reports []sdk.Report, unreadable error) (stepFacts, error) {
+func readFactsForBeginning(ctx context.Context, s *Store, ch *sdk.Channel, reports []sdk.Report, unreadable error) (stepFacts, error) {
 	ix, err := s.Index(ctx)
 	if err != nil {
 		return nil, err
 	}
 	lost := findLostChannel(ctx, s, ch, reports)
 	extended := ch.Clone()
-	extended.Services = s.settings.ExtendServices(ch.Services)
+	extended.Services = s.settings.extendServices(ch.Services)
 	external, oldDubbo := readExternal(ctx, s, extended, reports, unreadable)
 	external = slices.DeleteFunc(external, func(e fleet.ExternalService) bool { return !ch.Has(e.Name) }) // a guard starts when its service joins
-	strays, releasedMixed := s.FindStrays(ctx, reports), FindReleasedMixed(ctx, s, ch, reports)
+	strays, releasedMixed := s.findStrays(ctx, reports), findReleasedMixed(ctx, s, ch, reports)
 	return func(snapshot *preflight.Snapshot, c *preflight.Channel) {
 		snapshot.Strays, c.ReleasedMixed = strays, releasedMixed
 		snapshot.Index, snapshot.Lost, c.External, c.OldDubbo = ix, lost, external, oldDubbo
@@ -53,7 +53,7 @@ func findLostChannel(ctx context.Context, s *Store, ch *sdk.Channel, reports []s
 		followed, _ := r.Of(ch.Name)
 		return followed.Revision <= ch.Revision
 	})
-	lost, _ := FindAllLostDocuments(ctx, s, ahead) // the next publish reports an unreadable backend
+	lost, _ := findAllLostDocuments(ctx, s, ahead) // the next publish reports an unreadable backend
 	maps.DeleteFunc(lost, func(id string, _ message.Message) bool { return id != sdk.ChannelDataID(ch.Name) })
 	return lost
 }
@@ -71,15 +71,15 @@ func readExternal(ctx context.Context, s *Store, ch *sdk.Channel, reports []sdk.
 	if unreadable == nil { // otherwise a guard may only seem to be missing
 		external, _ = withoutRetries(s).listExternalServices(ctx, ch, reports)
 	}
-	return external, s.FindOldDubbo(ctx, ch, reports)
+	return external, s.findOldDubbo(ctx, ch, reports)
 }
 
-// FindOldDubbo returns such applications among the guarded services of the channel and, with [WithRegistry], among
+// findOldDubbo returns such applications among the guarded services of the channel and, with [WithRegistry], among
 // those of [sdk.Channel.Java]. reports are those of [Store.ChannelReports]. An unknown version does not count.
-func (s *Store) FindOldDubbo(ctx context.Context, ch *sdk.Channel, reports []sdk.Report) []fleet.OldDubbo {
+func (s *Store) findOldDubbo(ctx context.Context, ch *sdk.Channel, reports []sdk.Report) []fleet.OldDubbo {
 	found := fleet.FindGuardedOldDubbo(ch, reports)
 	if ch.Java != nil {
-		callers, _ := s.CheckDubboVersions(ctx, ch.Java.Applications)
+		callers, _ := s.checkDubboVersions(ctx, ch.Java.Applications)
 		found = append(found, callers...)
 	}
 	return found
@@ -98,7 +98,7 @@ func readRegistry(ctx context.Context, s *Store, c *preflight.Channel) {
 	}
 	if instances, err := s.settings.ListInstances(ctx, c.Services); err == nil {
 		var hosts map[string]int
-		c.ListedAddresses, hosts = SummarizeInstances(instances)
+		c.ListedAddresses, hosts = summarizeInstances(instances)
 		c.Roster.SetRegisteredHosts(hosts)
 	}
 }

@@ -13,8 +13,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// ErrNotMissing means that a process cannot be declared dead, because it is not missing.
-var ErrNotMissing = errors.New("no missing process has that boot id")
+// errNotMissing means that a process cannot be declared dead, because it is not missing.
+var errNotMissing = errors.New("no missing process has that boot id")
 
 // Missing returns the missing processes of the channel's release. They have reported in this
 // release and then disappeared without a goodbye or a successor, so they may still run.
@@ -27,7 +27,7 @@ func (s *Store) Missing(ctx context.Context, channel string) ([]sdk.Identity, er
 }
 
 func findMissing(ctx context.Context, op *operation) (ids []sdk.Identity, err error) {
-	blockers, _ := op.ObserveProcesses(ctx, func(r *roster.Roster) []fleet.Blocker {
+	blockers, _ := op.observeProcesses(ctx, func(r *roster.Roster) []fleet.Blocker {
 		_, missing := r.PresentAndMissing()
 		for _, m := range missing {
 			ids = append(ids, m.Report.Identity)
@@ -43,7 +43,7 @@ func findMissing(ctx context.Context, op *operation) (ids []sdk.Identity, err er
 // DeclareDead records the operator's statement that missing processes of the channel's release do
 // not run any more. Operations do not wait for them, and the certificate names the author of the
 // statement. If one of the processes is not missing, DeclareDead records nothing and the error
-// wraps [ErrNotMissing].
+// wraps [errNotMissing].
 func (s *Store) DeclareDead(ctx context.Context, channel, reason string, boots ...string) error {
 	if reason == "" {
 		return errors.New("a reason is required: say how you know that the process is dead")
@@ -62,7 +62,7 @@ func (s *Store) DeclareDead(ctx context.Context, channel, reason string, boots .
 	}
 	for _, boot := range boots {
 		if !slices.ContainsFunc(ids, func(id sdk.Identity) bool { return id.Boot == boot }) {
-			return fmt.Errorf("channel %s: %w: %q; the missing processes are: %s", channel, ErrNotMissing, boot, cmp.Or(strings.Join(names, ", "), "none"))
+			return fmt.Errorf("channel %s: %w: %q; the missing processes are: %s", channel, errNotMissing, boot, cmp.Or(strings.Join(names, ", "), "none"))
 		}
 	}
 	op.Roster.WithLock(func(r *roster.Roster) {
@@ -71,7 +71,7 @@ func (s *Store) DeclareDead(ctx context.Context, channel, reason string, boots .
 		}
 		r.AllowDeclaredDeadToDisappear(nil)
 	})
-	return op.SaveRoster(ctx, true)
+	return op.saveRoster(ctx, true)
 }
 
 // Roster returns the stored roster of the channel's release. It returns nil if there is none or
@@ -81,5 +81,5 @@ func (s *Store) Roster(ctx context.Context, channel string) (*roster.Document, e
 	if err != nil {
 		return nil, err
 	}
-	return s.LoadRoster(ctx, doc.Channel)
+	return s.loadRoster(ctx, doc.Channel)
 }

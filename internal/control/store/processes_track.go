@@ -20,12 +20,12 @@ type Observation struct {
 }
 
 func observe(ctx context.Context, op *operation) Observation {
-	op.ObserveProcesses(ctx, nil)
+	op.observeProcesses(ctx, nil)
 	o := Observation{Reports: op.Reports, Unreadable: op.Unreadable}
 	op.Roster.WithLock(func(r *roster.Roster) {
 		o.View = op.View(r)
 		if o.Unreadable == nil {
-			o.Faults = FindFaults(op.Storage, r, op.Doc.Channel)
+			o.Faults = findFaults(op.Storage, r, op.Doc.Channel)
 		}
 	})
 	o.Faults = slices.DeleteFunc(o.Faults, func(f fleet.Blocker) bool {
@@ -47,7 +47,7 @@ func (s *Store) Observe(ctx context.Context, channel string) (Observation, error
 	o := observe(ctx, op)
 	ctx, cancel := context.WithTimeout(ctx, saveTimeout)
 	defer cancel()
-	op.TrySaveRoster(ctx, false)
+	op.trySaveRoster(ctx, false)
 	return o, nil
 }
 
@@ -61,7 +61,7 @@ func (s *Store) TrackProcesses(ctx context.Context, channel string) (faults []fl
 		return nil, err
 	}
 	faults = observe(ctx, op).Faults
-	op.TrySaveRoster(ctx, true)
+	op.trySaveRoster(ctx, true)
 	return faults, nil
 }
 
@@ -75,7 +75,7 @@ func (s *Store) CompleteReports(ctx context.Context, channel string) ([]sdk.Repo
 		return nil, err
 	}
 	var reports []sdk.Report
-	blockers, _ := op.ObserveProcesses(ctx, nil)
+	blockers, _ := op.observeProcesses(ctx, nil)
 	op.Roster.WithLock(func(r *roster.Roster) {
 		present, _ := r.PresentAndMissing()
 		for _, m := range present {
@@ -91,10 +91,10 @@ func (s *Store) CompleteReports(ctx context.Context, channel string) ([]sdk.Repo
 	return reports, nil
 }
 
-// FindFaults returns the reasons why the colours must not get more work, in any direction of the release: services
+// findFaults returns the reasons why the colours must not get more work, in any direction of the release: services
 // without a process in Nacos, services that their callers bypass, and processes with another version than the release expects.
-func FindFaults(s *Store, r *roster.Roster, ch *sdk.Channel) []fleet.Blocker {
-	snapshot := s.settings.NewSnapshot(ch, r.Roster)
+func findFaults(s *Store, r *roster.Roster, ch *sdk.Channel) []fleet.Blocker {
+	snapshot := s.settings.newSnapshot(ch, r.Roster)
 	snapshot.IsWayBack = false
 	return preflight.Run(snapshot, preflight.Share).Blockers()
 }

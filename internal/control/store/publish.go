@@ -12,16 +12,16 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// PublishChannel publishes a channel's document over old, records its revision in the index and
+// publishChannel publishes a channel's document over old, records its revision in the index and
 // adds it to the history.
-func (s *Store) PublishChannel(ctx context.Context, ch *sdk.Channel, old string, note message.Message) (Doc, error) {
-	return s.PublishAndArchive(ctx, ch, old, note, 0)
+func (s *Store) publishChannel(ctx context.Context, ch *sdk.Channel, old string, note message.Message) (Doc, error) {
+	return s.publishAndArchive(ctx, ch, old, note, 0)
 }
 
-// PublishAndArchive is like [Store.PublishChannel], and also archives old entries of the history. All processes that
+// publishAndArchive is like [Store.publishChannel], and also archives old entries of the history. All processes that
 // serve have converged at the revision converged or a later one; 0 means that this is unknown.
-func (s *Store) PublishAndArchive(ctx context.Context, ch *sdk.Channel, old string, note message.Message, converged int64) (Doc, error) {
-	ch.Publish = s.settings.NewPublishInfo(note.String())
+func (s *Store) publishAndArchive(ctx context.Context, ch *sdk.Channel, old string, note message.Message, converged int64) (Doc, error) {
+	ch.Publish = s.settings.newPublishInfo(note.String())
 	if err := ch.Validate(); err != nil {
 		return Doc{}, transition.NewRuleError(transition.RuleS1, ch, err)
 	}
@@ -37,7 +37,7 @@ func (s *Store) PublishAndArchive(ctx context.Context, ch *sdk.Channel, old stri
 	}
 	doc := Doc{Channel: ch, Text: text, Hash: sdk.DocumentHash(text)}
 	event := Published{Channel: ch.Name, Revision: ch.Revision, Step: strings.TrimSpace(note.String()), State: ch.State, Share: ch.Share, Stage: ch.Stage, Drained: ch.DrainedColor()}
-	s.settings.Emit(event)
+	s.settings.emit(event)
 	defer s.Hooks().AfterPublish(ctx, event, s.changesTraffic(old, ch))
 	if doc.Index, err = s.Documents().RecordRevision(ctx, ch.Name, ch.Revision); err != nil {
 		return doc, textNotIndexed.NewError(ch.Name, ch.Revision, err)

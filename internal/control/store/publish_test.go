@@ -53,7 +53,7 @@ func (e *publishModel) converge(boot string, revision int64) {
 	a.Seq++
 	a.Channels = []sdk.ChannelReport{{Channel: "checkout", Revision: revision, Converged: revision}}
 	e.memory.PutAgent(*a)
-	e.op.ObserveProcesses(context.Background(), nil)
+	e.op.observeProcesses(context.Background(), nil)
 }
 
 // step publishes the result of a random pure step in the same way as the operations do.
@@ -160,7 +160,7 @@ func TestNoSequenceOfStepsBreaksPublishRules(t *testing.T) {
 		if e.op, err = beginOperation(ctx, s, "checkout"); err != nil {
 			t.Fatal(err)
 		}
-		if err := s.ClaimServices(ctx, doc.Channel); err != nil {
+		if err := s.claimServices(ctx, doc.Channel); err != nil {
 			t.Fatal(err)
 		}
 		for _, c := range sdk.Colors {
@@ -186,7 +186,7 @@ func TestNoSequenceOfStepsBreaksPublishRules(t *testing.T) {
 				}
 			case 5: // a process disappears without a goodbye
 				e.memory.RemoveAgent(boot)
-				e.op.ObserveProcesses(ctx, nil)
+				e.op.observeProcesses(ctx, nil)
 			default:
 				e.step()
 			}

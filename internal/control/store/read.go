@@ -98,17 +98,17 @@ func (s *Store) KnownServices(ctx context.Context) ([]string, error) {
 	return slices.Compact(known), nil
 }
 
-// CurrentRoster returns the stored roster, updated with the reports. It is for callers that only
+// currentRoster returns the stored roster, updated with the reports. It is for callers that only
 // read: no operation shares it.
-func (s *Store) CurrentRoster(ctx context.Context, doc Doc, reports []sdk.Report) *roster.Roster {
-	stored, err := s.LoadRoster(ctx, doc.Channel)
+func (s *Store) currentRoster(ctx context.Context, doc Doc, reports []sdk.Report) *roster.Roster {
+	stored, err := s.loadRoster(ctx, doc.Channel)
 	if err != nil && ctx.Err() == nil {
 		s.settings.Warn(doc.Name, message.OfError(err))
 	}
 	r := roster.New()
 	r.MergeStored(stored)
 	r.Observe(time.Now(), reports)
-	r.MarkCleanShutdown(s.GoodbyeCache().Read(ctx, s.backend, r.UnexplainedAbsences(reports)))
+	r.MarkCleanShutdown(s.goodbyeCache().Read(ctx, s.backend, r.UnexplainedAbsences(reports)))
 	r.AllowDeclaredDeadToDisappear(s.settings.DeadBootIDs)
 	return r
 }
@@ -130,7 +130,7 @@ type Doc struct {
 	Index int64  // revision of an index that has the channel's revision; 0: there is none
 }
 
-// ToFleetDocument returns the part of the document that processes report when they follow it.
-func ToFleetDocument(d Doc) fleet.Document {
+// toFleetDocument returns the part of the document that processes report when they follow it.
+func toFleetDocument(d Doc) fleet.Document {
 	return fleet.Document{Channel: d.Channel, Hash: d.Hash, IndexRevision: d.Index}
 }

@@ -386,10 +386,10 @@ func TestLateFinishKeepsClaimsOfNextRelease(t *testing.T) {
 		must(t)(w.store.Finish(w.ctx, "checkout"))
 		idle := w.doc()
 		must(t)(w.store.Activate(w.ctx, "checkout", sdk.Release{ID: "r2"}))
-		if err := w.store.ReleaseClaims(w.ctx, idle.Channel); err != nil {
+		if err := w.store.releaseClaims(w.ctx, idle.Channel); err != nil {
 			t.Fatal(err)
 		}
-		if is, err := w.store.OwnsServices(w.ctx, w.doc().Channel); err != nil || !is {
+		if is, err := w.store.ownsServices(w.ctx, w.doc().Channel); err != nil || !is {
 			t.Errorf("claimed %t, %v after a finish of the release before", is, err)
 		}
 	})

@@ -34,13 +34,13 @@ func (s *settings) configuredReplicas(service string, color sdk.Color) (n int, i
 	return 0, false
 }
 
-// MayHaveNoProcess reports whether the operator allows a colour to have no process of a service.
-func (s *settings) MayHaveNoProcess(service string, color sdk.Color) bool {
+// mayHaveNoProcess reports whether the operator allows a colour to have no process of a service.
+func (s *settings) mayHaveNoProcess(service string, color sdk.Color) bool {
 	return slices.Contains(s.AddedOrRemovedServices, service) || s.RequiredProcesses(service, color) == 0
 }
 
-// ExtendServices returns the services of a channel and those of WithChangingServices.
-func (s *settings) ExtendServices(services []string) []string {
+// extendServices returns the services of a channel and those of WithChangingServices.
+func (s *settings) extendServices(services []string) []string {
 	all := slices.Clone(services)
 	for _, service := range s.AddedOrRemovedServices {
 		if !slices.Contains(all, service) {

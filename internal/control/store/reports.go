@@ -11,8 +11,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// ReadScope reads the reports of a scope. Other readers of the backend may share the read.
-func (s *Store) ReadScope(ctx context.Context, scope reporting.Scope) ([]sdk.Report, error) {
+// readScope reads the reports of a scope. Other readers of the backend may share the read.
+func (s *Store) readScope(ctx context.Context, scope reporting.Scope) ([]sdk.Report, error) {
 	return scope.Select(s.backend.Agents(reportread.WithSelection(ctx, scope.Includes)))
 }
 
@@ -20,22 +20,22 @@ func (s *Store) ReadScope(ctx context.Context, scope reporting.Scope) ([]sdk.Rep
 // are unknown, so it returns all reports. Unreadable services of other channels cause no error, unless they are
 // known callers. In a large fleet, readers share the result for up to 2 s.
 func (s *Store) ChannelReports(ctx context.Context, ch *sdk.Channel) ([]sdk.Report, error) {
-	reports, err := s.ReadScope(ctx, reporting.ScopeOf(ch))
-	return s.ExcludeUnreadable(ctx, ch, reporting.Scope{}, err).Select(reports, err)
+	reports, err := s.readScope(ctx, reporting.ScopeOf(ch))
+	return s.excludeUnreadable(ctx, ch, reporting.Scope{}, err).Select(reports, err)
 }
 
-// ExcludeUnreadable returns a scope without the unreadable services of other channels, if the channel is idle. An
+// excludeUnreadable returns a scope without the unreadable services of other channels, if the channel is idle. An
 // active channel knows its callers, and needs their reports.
-func (s *Store) ExcludeUnreadable(ctx context.Context, ch *sdk.Channel, scope reporting.Scope, unreadable error) reporting.Scope {
+func (s *Store) excludeUnreadable(ctx context.Context, ch *sdk.Channel, scope reporting.Scope, unreadable error) reporting.Scope {
 	if services := reportread.Services(unreadable); len(services) > 0 && !ch.IsActive() {
-		others := s.ServicesOfOtherChannels(ctx, ch)
+		others := s.servicesOfOtherChannels(ctx, ch)
 		scope.Unrelated = slices.Concat(scope.Unrelated, slices.DeleteFunc(services, func(name string) bool { return !slices.Contains(others, name) }))
 	}
 	return scope
 }
 
-// ServicesOfOtherChannels returns the services that only other channels list, as far as those can be read.
-func (s *Store) ServicesOfOtherChannels(ctx context.Context, ch *sdk.Channel) (services []string) {
+// servicesOfOtherChannels returns the services that only other channels list, as far as those can be read.
+func (s *Store) servicesOfOtherChannels(ctx context.Context, ch *sdk.Channel) (services []string) {
 	names, _ := s.Channels(ctx) // without them, all services count as callers
 	for _, name := range names {
 		if name == ch.Name {
@@ -48,9 +48,9 @@ func (s *Store) ServicesOfOtherChannels(ctx context.Context, ch *sdk.Channel) (s
 	return slices.DeleteFunc(services, ch.Has)
 }
 
-// ReadReports is like [Store.ReadScope], and records an outage if the backend returns no reports.
+// ReadReports is like [Store.readScope], and records an outage if the backend returns no reports.
 func (s *Store) ReadReports(ctx context.Context, scope reporting.Scope) ([]sdk.Report, error) {
-	reports, err := s.ReadScope(ctx, scope)
+	reports, err := s.readScope(ctx, scope)
 	if err != nil && len(reports) == 0 && ctx.Err() == nil && !errors.Is(err, sdk.ErrPermanent) {
 		s.state.documents.RecordOutage()
 	}
@@ -70,8 +70,8 @@ func (s *Store) RegisteredInstances(ctx context.Context, services []string) (all
 	return all, err
 }
 
-// LoadRoster returns all pages of the stored roster, or nil if there is none.
-func (s *Store) LoadRoster(ctx context.Context, ch *sdk.Channel) (*roster.Document, error) {
+// loadRoster returns all pages of the stored roster, or nil if there is none.
+func (s *Store) loadRoster(ctx context.Context, ch *sdk.Channel) (*roster.Document, error) {
 	first, err := roster.Load(ctx, s.Documents(), ch)
 	if err != nil {
 		return nil, err

@@ -83,14 +83,14 @@ func TestDeclareDeadNeedsMissingProcessAndReason(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *testCluster) {
 		gateway := w.startRelease()
 		s := w.newController()
-		if err := s.DeclareDead(w.ctx, "checkout", "I think so", gateway); !errors.Is(err, ErrNotMissing) {
+		if err := s.DeclareDead(w.ctx, "checkout", "I think so", gateway); !errors.Is(err, errNotMissing) {
 			t.Errorf("of a process that reports: %v", err)
 		}
 		w.disconnect(gateway)
 		if err := s.DeclareDead(w.ctx, "checkout", "", gateway); err == nil || !strings.Contains(err.Error(), "reason") {
 			t.Errorf("without a reason: %v", err)
 		}
-		if err := s.DeclareDead(w.ctx, "checkout", "off", gateway, "nobody"); !errors.Is(err, ErrNotMissing) || !strings.Contains(err.Error(), gateway) {
+		if err := s.DeclareDead(w.ctx, "checkout", "off", gateway, "nobody"); !errors.Is(err, errNotMissing) || !strings.Contains(err.Error(), gateway) {
 			t.Errorf("of nobody: %v, want one that names who is missed", err)
 		}
 		if ids, err := s.Missing(w.ctx, "checkout"); err != nil || len(ids) != 1 || ids[0].Boot != gateway {

@@ -92,15 +92,15 @@ type Instance struct {
 	DubboVersion string
 }
 
-// Emit passes an event to all observers.
-func (s *settings) Emit(e Event) {
+// emit passes an event to all observers.
+func (s *settings) emit(e Event) {
 	for _, f := range s.Observers {
 		f(e)
 	}
 }
 
-// NewPublishInfo returns the author, time and note of a publish. No two results are the same.
-func (s *settings) NewPublishInfo(note string) sdk.PublishInfo {
+// newPublishInfo returns the author, time and note of a publish. No two results are the same.
+func (s *settings) newPublishInfo(note string) sdk.PublishInfo {
 	if s.Note != "" {
 		note += ": " + s.Note
 	}
@@ -109,8 +109,8 @@ func (s *settings) NewPublishInfo(note string) sdk.PublishInfo {
 	return sdk.PublishInfo{By: s.Author, At: time.Now().UTC().Truncate(time.Second), Note: note, Nonce: hex.EncodeToString(nonce[:])}
 }
 
-// CheckExpectedRevision returns an error if the document is not the one of WithDecidedOn.
-func (s *settings) CheckExpectedRevision(doc Doc) error {
+// checkExpectedRevision returns an error if the document is not the one of WithDecidedOn.
+func (s *settings) checkExpectedRevision(doc Doc) error {
 	if at := s.ExpectedRevision; at != 0 && at != doc.Revision {
 		return textNewerRevision.NewError(doc.Name, doc.Revision, doc.Publish.By, reader.Note(doc.Publish.Note), at, sdk.ErrConflict)
 	}
@@ -119,5 +119,5 @@ func (s *settings) CheckExpectedRevision(doc Doc) error {
 
 // Warn emits a warning. channel is "" if the warning is about another document.
 func (s *settings) Warn(channel string, text message.Message) {
-	s.Emit(Warned{Channel: channel, Text: text})
+	s.emit(Warned{Channel: channel, Text: text})
 }

@@ -69,9 +69,9 @@ type Process struct {
 	Load      sdk.Load            `json:"-"`
 }
 
-// ReadStatus returns the state of a channel. read may also return reports that do not concern the channel.
+// readStatus returns the state of a channel. read may also return reports that do not concern the channel.
 // Store.Status has the details.
-func ReadStatus(ctx context.Context, s *Store, channel string, read func(reporting.Scope) ([]sdk.Report, error)) (*Status, error) {
+func readStatus(ctx context.Context, s *Store, channel string, read func(reporting.Scope) ([]sdk.Report, error)) (*Status, error) {
 	doc, err := s.Document(ctx, channel)
 	if err != nil {
 		return nil, err
@@ -85,14 +85,14 @@ func ReadStatus(ctx context.Context, s *Store, channel string, read func(reporti
 	}
 	scope := reporting.ScopeOf(doc.Channel)
 	reports, unreadable := read(scope)
-	reports, unreadable = s.ExcludeUnreadable(ctx, doc.Channel, scope, unreadable).Select(reports, unreadable)
+	reports, unreadable = s.excludeUnreadable(ctx, doc.Channel, scope, unreadable).Select(reports, unreadable)
 	st := &Status{Channel: doc.Channel, Hash: doc.Hash, Differences: listDifferences(s, doc.Channel, reports)}
 	if unreadable != nil {
 		st.Unreadable = message.OfError(unreadable)
 	}
 	for _, m := range fleet.ListProcesses(reports) {
 		rep := &m.Report
-		if _, blocks := fleet.CheckConverged(ToFleetDocument(doc), rep); !blocks {
+		if _, blocks := fleet.CheckConverged(toFleetDocument(doc), rep); !blocks {
 			st.Converged++
 		}
 		if !doc.Has(rep.Identity.Service) {
@@ -101,18 +101,18 @@ func ReadStatus(ctx context.Context, s *Store, channel string, read func(reporti
 		}
 		st.Processes = append(st.Processes, newProcess(doc, m))
 	}
-	r := s.CurrentRoster(ctx, doc, reports)
+	r := s.currentRoster(ctx, doc, reports)
 	if unreadable == nil {
-		st.Faults = FindFaults(s, r, doc.Channel)
+		st.Faults = findFaults(s, r, doc.Channel)
 	}
-	awaited := fleet.SortBlockers(r.ConvergenceBlockers(ToFleetDocument(doc), s.settings.RequiredProcesses))
+	awaited := fleet.SortBlockers(r.ConvergenceBlockers(toFleetDocument(doc), s.settings.RequiredProcesses))
 	st.Holds = slices.Concat(st.Faults, slices.DeleteFunc(awaited, func(b fleet.Blocker) bool { return b.Kind == fleet.KindUnlisted && unreadable == nil }))
 	if len(reportread.Services(unreadable)) > 0 {
 		st.Holds = append(fleet.WithoutUnreadable(st.Holds, unreadable), fleet.Blocker{Kind: fleet.KindUnreadable, Detail: st.Unreadable})
 	}
 	st.Processes = sortProcesses(st.Processes)
 	for _, c := range sdk.Colors {
-		cert, err := CheckCertificate(ctx, s, doc, c, reports)
+		cert, err := checkCertificate(ctx, s, doc, c, reports)
 		if err != nil && !errors.Is(err, ErrRevoked) {
 			return st, err
 		}
@@ -129,7 +129,7 @@ func ReadStatus(ctx context.Context, s *Store, channel string, read func(reporti
 func newProcess(doc Doc, m *fleet.Member) Process {
 	rep := &m.Report
 	c, _ := rep.Of(doc.Name)
-	_, blocks := fleet.CheckConverged(ToFleetDocument(doc), rep)
+	_, blocks := fleet.CheckConverged(toFleetDocument(doc), rep)
 	id := rep.Identity
 	return Process{
 		Identity: id, Service: id.Service, Color: id.Color, Lane: id.Lane, Version: id.Version, Host: id.Host, PID: id.PID, Boot: id.Boot,
@@ -157,17 +157,17 @@ func listDifferences(s *Store, ch *sdk.Channel, reports []sdk.Report) []differen
 	if isDead(sdk.Blue) || isDead(sdk.Green) {
 		return nil
 	}
-	return s.settings.Differences(difference.Compare(ch, reports, s.settings.MayHaveNoProcess), ch.Gray())
+	return s.settings.Differences(difference.Compare(ch, reports, s.settings.mayHaveNoProcess), ch.Gray())
 }
 
 // Status returns the state of a channel. A revoked certificate is not an error here. It is part
 // of the result, and the first call that finds it emits a [Revoked] event.
 func (s *Store) Status(ctx context.Context, channel string) (*Status, error) {
-	return ReadStatus(ctx, s, channel, func(scope reporting.Scope) ([]sdk.Report, error) { return s.ReadScope(ctx, scope) })
+	return readStatus(ctx, s, channel, func(scope reporting.Scope) ([]sdk.Report, error) { return s.readScope(ctx, scope) })
 }
 
 // StatusWith returns the same as [Store.Status], but uses the results of [Store.Agents]. A caller
 // that needs several channels can so read the reports once.
 func (s *Store) StatusWith(ctx context.Context, channel string, reports []sdk.Report, unreadable error) (*Status, error) {
-	return ReadStatus(ctx, s, channel, func(reporting.Scope) ([]sdk.Report, error) { return reports, unreadable })
+	return readStatus(ctx, s, channel, func(reporting.Scope) ([]sdk.Report, error) { return reports, unreadable })
 }

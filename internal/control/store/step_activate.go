@@ -34,22 +34,22 @@ func (s *Store) Activate(ctx context.Context, channel string, release sdk.Releas
 		return Doc{}, err
 	}
 	if !op.Doc.IsActive() {
-		op.FindCallers(ctx)
-		op.ObserveProcesses(ctx, nil)
+		op.findCallers(ctx)
+		op.observeProcesses(ctx, nil)
 		op.Roster.WithLock(func(r *roster.Roster) { r.BeginRelease(op.Doc.Revision + 1) })
 		next, err := transition.Activate(op.Doc.Channel, release)
 		if err != nil {
 			return op.Doc, err
 		}
-		next.Services = s.settings.ExtendServices(next.Services)
+		next.Services = s.settings.extendServices(next.Services)
 		facts, err := checkAndClaimServices(ctx, op, next)
 		if err != nil {
 			return op.Doc, err
 		}
-		if err := AwaitBeginning(ctx, op, facts); err != nil { // nothing was published: give the claims back, so that another channel can have the services
+		if err := awaitBeginning(ctx, op, facts); err != nil { // nothing was published: give the claims back, so that another channel can have the services
 			cleanup, cancel := grace.Extend(ctx, cleanupTimeout)
 			defer cancel()
-			return op.Doc, errors.Join(err, s.ReleaseClaims(cleanup, op.Doc.Channel))
+			return op.Doc, errors.Join(err, s.releaseClaims(cleanup, op.Doc.Channel))
 		}
 		if release.Jitter == 0 {
 			if next.Release.Jitter, err = chooseJitter(ctx, op); err != nil {
@@ -57,20 +57,20 @@ func (s *Store) Activate(ctx context.Context, channel string, release sdk.Releas
 			}
 		}
 		recordVersions(op, next, sdk.Colors[:]...)
-		if err := op.SaveRoster(ctx, true); err != nil { // before the first publish, so that no process of the release is forgotten
+		if err := op.saveRoster(ctx, true); err != nil { // before the first publish, so that no process of the release is forgotten
 			return op.Doc, err
 		}
 		if err := op.Publish(ctx, next, nil, noteActivate.New()); err != nil {
 			return op.Doc, err
 		}
-		if err := s.ClaimServices(ctx, op.Doc.Channel); err != nil { // again: a finish of the previous release may have given the claims back
+		if err := s.claimServices(ctx, op.Doc.Channel); err != nil { // again: a finish of the previous release may have given the claims back
 			return op.Doc, err
 		}
 	}
-	if err := op.AwaitConverged(ctx); err != nil {
+	if err := op.awaitConverged(ctx); err != nil {
 		return op.Doc, err
 	}
-	return op.Doc, op.Delay(ctx, msgEarlierRequests.New(), op.MaxCallTransitTime())
+	return op.Doc, op.Delay(ctx, msgEarlierRequests.New(), op.maxCallTransitTime())
 }
 
 // Reserve claims the services of an idle channel for a release that begins now. It returns the
@@ -81,20 +81,20 @@ func (s *Store) Reserve(ctx context.Context, channel string) error {
 	if err != nil {
 		return err
 	}
-	op.ObserveProcesses(ctx, nil)
+	op.observeProcesses(ctx, nil)
 	next := op.Doc.Clone()
-	next.Services = s.settings.ExtendServices(next.Services)
+	next.Services = s.settings.extendServices(next.Services)
 	_, err = checkAndClaimServices(ctx, op, next)
 	return err
 }
 
 // checkAndClaimServices checks that the release of the next document may begin, and claims its services.
 func checkAndClaimServices(ctx context.Context, op *operation, next *sdk.Channel) (stepFacts, error) {
-	facts, err := CheckBeginning(ctx, op)
+	facts, err := checkBeginning(ctx, op)
 	if err != nil {
 		return nil, err
 	}
-	return facts, op.Storage.ClaimServices(ctx, next)
+	return facts, op.Storage.claimServices(ctx, next)
 }
 
 // Reactivate lets another release continue in an active channel, with the present shares and
@@ -107,21 +107,21 @@ func (s *Store) Reactivate(ctx context.Context, channel string, release sdk.Rele
 	if !op.Doc.IsActive() {
 		return s.Activate(ctx, channel, release)
 	}
-	op.ObserveProcesses(ctx, nil)
+	op.observeProcesses(ctx, nil)
 	if err := op.Check(ctx, preflight.Begin, nil); err != nil {
 		return op.Doc, err
 	}
 	next := transition.NextRevision(op.Doc.Channel)
 	next.Release.ID, next.Release.Stable, next.Release.Jitter = release.ID, release.Stable, cmp.Or(release.Jitter, next.Release.Jitter)
-	next.Services = s.settings.ExtendServices(next.Services)
+	next.Services = s.settings.extendServices(next.Services)
 	completeVersions(op, next, release.Stable)
-	if err := s.ClaimServices(ctx, next); err != nil {
+	if err := s.claimServices(ctx, next); err != nil {
 		return op.Doc, err
 	}
 	if err := op.Publish(ctx, next, nil, noteContinue.New(release.ID)); err != nil {
 		return op.Doc, err
 	}
-	return op.Doc, op.AwaitConverged(ctx)
+	return op.Doc, op.awaitConverged(ctx)
 }
 
 // Fence writes the store's fence into the channel's document, if the document has another one.

@@ -36,18 +36,18 @@ func (s *Store) Close(ctx context.Context, channel string, color sdk.Color) (*Ce
 		return finishWithdrawal(ctx, op, color)
 	}
 	if op.Doc.Stage.Of(color) != sdk.Out {
-		op.FindCallers(ctx)
-		if err := AwaitNoFaults(ctx, op, exclusiveShare(color.Other())); err != nil {
+		op.findCallers(ctx)
+		if err := awaitNoFaults(ctx, op, exclusiveShare(color.Other())); err != nil {
 			return nil, err
 		}
-		if err := AwaitDrain(ctx, op); err != nil {
+		if err := awaitDrain(ctx, op); err != nil {
 			return nil, err
 		}
-		if err := d.DrainAndTakeOut(ctx); err != nil {
+		if err := d.drainAndTakeOut(ctx); err != nil {
 			return nil, err
 		}
 	}
-	return d.Certify(ctx)
+	return d.certify(ctx)
 }
 
 // finishWithdrawal closes a colour that an abort or an emergency stop has withdrawn.
@@ -55,7 +55,7 @@ func finishWithdrawal(ctx context.Context, op *operation, color sdk.Color) (*Cer
 	if err := withdraw(ctx, op, color, false); err != nil {
 		return nil, err
 	}
-	if err := AwaitFinishingJobs(ctx, op, color, nil); err != nil {
+	if err := awaitFinishingJobs(ctx, op, color, nil); err != nil {
 		return nil, err
 	}
 	return newDrain(op, color).FinishWithdrawal(ctx)
@@ -68,7 +68,7 @@ func (s *Store) WaitJobRuns(ctx context.Context, channel string, color sdk.Color
 	if err != nil {
 		return err
 	}
-	return AwaitFinishingJobs(ctx, op, color, services)
+	return awaitFinishingJobs(ctx, op, color, services)
 }
 
 // Abort removes a colour from the release at once. The first publish takes away its share,
@@ -139,15 +139,15 @@ func withdraw(ctx context.Context, op *operation, color sdk.Color, hard bool) er
 		return publishWithdrawal(ctx, op, color, false)
 	}
 	letCallersReconnect(op, color.Other())
-	down, err := FindDownServices(ctx, op, color.Other())
+	down, err := findDownServices(ctx, op, color.Other())
 	if err != nil {
 		return err
 	}
-	refusal := RefuseDownServices(op, down)
+	refusal := refuseDownServices(op, down)
 	if refusal == nil {
 		return publishWithdrawal(ctx, op, color, hard)
 	}
-	if !MayBypass(op, down) {
+	if !mayBypass(op, down) {
 		return refusal
 	}
 	if err := publishWithdrawal(ctx, op, color, false); err != nil {
@@ -159,7 +159,7 @@ func withdraw(ctx context.Context, op *operation, color sdk.Color, hard bool) er
 func publishWithdrawal(ctx context.Context, op *operation, color sdk.Color, hard bool) error {
 	step, note := transition.BeginAbort, noteAbortShare
 	if hard {
-		op.ObserveProcesses(ctx, NoBlockers) // dead processes must not count in the proof that the other colour serves
+		op.observeProcesses(ctx, noBlockers) // dead processes must not count in the proof that the other colour serves
 		step, note = transition.AbortImmediately, noteAbortHard
 	} else if op.Doc.IsWithdrawn(color) {
 		return nil
@@ -170,7 +170,7 @@ func publishWithdrawal(ctx context.Context, op *operation, color sdk.Color, hard
 	if err != nil {
 		return err
 	}
-	SetDeadline(op, next, color)
+	setDeadline(op, next, color)
 	return op.Publish(ctx, next, nil, note.New(message.Color(color)))
 }
 
@@ -198,7 +198,7 @@ func awaitOpenedColor(ctx context.Context, op *operation, color sdk.Color) error
 	isAborted := func(b fleet.Blocker) bool { return b.Color == color.Other() && op.Doc.Has(b.Service) }
 	// The abort goes on in any case. Its publish detects a replaced document.
 	_ = op.Await(limited, waitConverged.New(), op.Settings.Timeout, func(r *roster.Roster) []fleet.Blocker {
-		return slices.DeleteFunc(op.ConvergenceBlockers(r), func(b fleet.Blocker) bool {
+		return slices.DeleteFunc(op.convergenceBlockers(r), func(b fleet.Blocker) bool {
 			return isAborted(b) || b.Kind != fleet.KindBlind && b.Kind != fleet.KindBehind
 		})
 	})
@@ -216,7 +216,7 @@ func checkVersionsAfterAbort(op *operation, color sdk.Color) error {
 			switch {
 			case r.HasExpectedVersion(op.Doc.Channel, b.Service, color):
 				unused = append(unused, b)
-			case isUnchanged && op.Settings.ProtectsUsers():
+			case isUnchanged && op.Settings.protectsUsers():
 				patched = append(patched, b)
 			default:
 				serving = append(serving, b)

@@ -24,7 +24,7 @@ func (s *Store) Finish(ctx context.Context, channel string) (Doc, error) {
 		return Doc{}, err
 	}
 	skipUnusedServices(ctx, op)
-	if err := RefuseIfOtherOperatorDrains(ctx, op, sdk.Colors[:]...); err != nil {
+	if err := refuseIfOtherOperatorDrains(ctx, op, sdk.Colors[:]...); err != nil {
 		return op.Doc, err
 	}
 	if op.Doc.IsActive() {
@@ -40,10 +40,10 @@ func (s *Store) Finish(ctx context.Context, channel string) (Doc, error) {
 		}
 	}
 	// An idle channel has no roster in which a missing process could be declared dead. Its last rules were 1:1.
-	if err := op.Await(ctx, waitConverged.New(), op.Settings.Timeout, op.BlockersOfPresent); err != nil {
+	if err := op.Await(ctx, waitConverged.New(), op.Settings.Timeout, op.blockersOfPresent); err != nil {
 		return op.Doc, err
 	}
-	return op.Doc, s.ReleaseClaims(ctx, op.Doc.Channel)
+	return op.Doc, s.releaseClaims(ctx, op.Doc.Channel)
 }
 
 func publishEqualShares(ctx context.Context, op *operation) error {
@@ -51,7 +51,7 @@ func publishEqualShares(ctx context.Context, op *operation) error {
 	if err != nil {
 		return err
 	}
-	if err := op.AwaitConverged(ctx); err != nil {
+	if err := op.awaitConverged(ctx); err != nil {
 		return err
 	}
 	if err := op.Check(ctx, preflight.Finish, nil); err != nil {
@@ -63,7 +63,7 @@ func publishEqualShares(ctx context.Context, op *operation) error {
 	if err := op.Publish(ctx, next, nil, noteFinishBalance.New()); err != nil {
 		return err
 	}
-	return op.AwaitConverged(ctx)
+	return op.awaitConverged(ctx)
 }
 
 // skipUnusedServices lets a release end although some services never had a process. This is allowed
@@ -76,7 +76,7 @@ func skipUnusedServices(ctx context.Context, op *operation) {
 			return
 		}
 	}
-	if blockers, _ := op.ObserveProcesses(ctx, nil); len(blockers) > 0 {
+	if blockers, _ := op.observeProcesses(ctx, nil); len(blockers) > 0 {
 		return // the reports cannot be read
 	}
 	op.Roster.WithLock(func(r *roster.Roster) {
@@ -115,5 +115,5 @@ func (s *Store) Abandon(ctx context.Context, channel string) (Doc, error) {
 			return op.Doc, err
 		}
 	}
-	return op.Doc, s.ReleaseClaims(ctx, op.Doc.Channel)
+	return op.Doc, s.releaseClaims(ctx, op.Doc.Channel)
 }

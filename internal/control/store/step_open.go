@@ -25,36 +25,36 @@ func (s *Store) OpenDeployed(ctx context.Context, channel string, color sdk.Colo
 		return op.Doc, err
 	}
 	if op.Doc.Stage.Of(color) == sdk.Out {
-		op.FindCallers(ctx)
-		op.ObserveProcesses(ctx, nil)
+		op.findCallers(ctx)
+		op.observeProcesses(ctx, nil)
 		op.Roster.WithLock(func(r *roster.Roster) { r.ExpectAgain(fleet.MatchColor(op.Doc.Channel, color)) })
 		if err := op.Check(ctx, preflight.Open, func(s *preflight.Snapshot, _ *preflight.Channel) { s.IsWayBack = s.IsWayBack || d.IsUnchanged }); err != nil { // before the wait, which the cause may block
 			return op.Doc, err
 		}
-		if err := AwaitReadyToOpen(ctx, op, color, d); err != nil {
+		if err := awaitReadyToOpen(ctx, op, color, d); err != nil {
 			return op.Doc, err
 		}
-		AwaitInterfaces(ctx, op, color)
-		if err := CheckOpening(ctx, op, color, d.IsUnchanged); err != nil {
+		awaitInterfaces(ctx, op, color)
+		if err := checkOpening(ctx, op, color, d.IsUnchanged); err != nil {
 			return op.Doc, err
 		}
 		next, err := transition.RegisterColor(op.Doc.Channel, color)
-		if err == nil && op.CompareColors(next).UsesStandby(color) {
+		if err == nil && op.compareColors(next).UsesStandby(color) {
 			next.Standby = color
 		}
 		if err == nil && !d.IsUnchanged {
 			recordVersions(op, next, color)
-			SetWaived(next, func(service string, c sdk.Color) bool { return c != color && next.IsWaived(service, c) })
+			setWaived(next, func(service string, c sdk.Color) bool { return c != color && next.IsWaived(service, c) })
 		}
 		if err := op.Publish(ctx, next, err, noteOpen.New(message.Color(color))); err != nil {
 			return op.Doc, err
 		}
 	}
-	if err := op.AwaitConverged(ctx); err != nil {
+	if err := op.awaitConverged(ctx); err != nil {
 		return op.Doc, err
 	}
-	if AwaitInterfaces(ctx, op, color) { // of processes that have started since the publish
-		if err := op.AwaitConverged(ctx); err != nil {
+	if awaitInterfaces(ctx, op, color) { // of processes that have started since the publish
+		if err := op.awaitConverged(ctx); err != nil {
 			return op.Doc, err
 		}
 	}

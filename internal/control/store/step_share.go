@@ -21,7 +21,7 @@ func (s *Store) Share(ctx context.Context, channel string, share sdk.PerColor[in
 	}
 	for _, c := range sdk.Colors {
 		if share.Of(c) > 0 {
-			if err := RefuseIfOtherOperatorDrains(ctx, op, c); err != nil {
+			if err := refuseIfOtherOperatorDrains(ctx, op, c); err != nil {
 				return op.Doc, err
 			}
 		}
@@ -30,10 +30,10 @@ func (s *Store) Share(ctx context.Context, channel string, share sdk.PerColor[in
 	if err != nil {
 		return op.Doc, err
 	}
-	if err := AwaitNoFaults(ctx, op, share); err != nil {
+	if err := awaitNoFaults(ctx, op, share); err != nil {
 		return op.Doc, err
 	}
-	if err := CheckDifferences(ctx, op, next); err != nil {
+	if err := checkDifferences(ctx, op, next); err != nil {
 		return op.Doc, err
 	}
 	if err := prepareFirstShare(ctx, op, next); err != nil {
@@ -43,7 +43,7 @@ func (s *Store) Share(ctx context.Context, channel string, share sdk.PerColor[in
 	if err := op.Publish(ctx, next, nil, noteShare.New(share.Blue, share.Green)); err != nil {
 		return op.Doc, err
 	}
-	return op.Doc, op.AwaitConverged(ctx)
+	return op.Doc, op.awaitConverged(ctx)
 }
 
 // moveWorkInLoadTest sets the stage of the colour that a load test relieves. Without a share, the colour leaves its base
@@ -72,19 +72,19 @@ func (s *Store) Promote(ctx context.Context, channel string, color sdk.Color) (D
 	if err != nil {
 		return Doc{}, err
 	}
-	if err := RefuseIfOtherOperatorDrains(ctx, op, color); err != nil {
+	if err := refuseIfOtherOperatorDrains(ctx, op, color); err != nil {
 		return op.Doc, err
 	}
 	if !op.Doc.IsActive() || op.Doc.Stage.Of(color) != sdk.Full {
 		next, err := transition.Promote(op.Doc.Channel, color)
 		if err == nil {
-			err = AwaitNoFaults(ctx, op, exclusiveShare(color))
+			err = awaitNoFaults(ctx, op, exclusiveShare(color))
 		}
 		if err := op.Publish(ctx, next, err, notePromote.New(message.Color(color))); err != nil {
 			return op.Doc, err
 		}
 	}
-	return op.Doc, op.AwaitConverged(ctx)
+	return op.Doc, op.awaitConverged(ctx)
 }
 
 // exclusiveShare returns the split in which a colour gets all requests.
@@ -99,10 +99,10 @@ func prepareFirstShare(ctx context.Context, op *operation, next *sdk.Channel) er
 		if op.Doc.Share.Of(c) > 0 || next.Share.Of(c) == 0 {
 			continue
 		}
-		if op.Settings.ProtectsUsers() && op.Doc.Stage.Of(c) > sdk.Registered { // it has had a share, so callers know it
+		if op.Settings.protectsUsers() && op.Doc.Stage.Of(c) > sdk.Registered { // it has had a share, so callers know it
 			continue
 		}
-		if err := op.AwaitConverged(ctx); err != nil {
+		if err := op.awaitConverged(ctx); err != nil {
 			return err
 		}
 		if op.Doc.Stage.Of(c) != sdk.Registered || !hasConsumers(op, c) {
@@ -113,7 +113,7 @@ func prepareFirstShare(ctx context.Context, op *operation, next *sdk.Channel) er
 		if err := op.Publish(ctx, consuming, nil, noteConsumers.New(message.Color(c))); err != nil {
 			return err
 		}
-		if err := op.AwaitConverged(ctx); err != nil {
+		if err := op.awaitConverged(ctx); err != nil {
 			return err
 		}
 		next.Revision = op.Doc.Revision + 1

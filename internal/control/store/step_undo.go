@@ -24,10 +24,10 @@ func (s *Store) Undo(ctx context.Context, channel string, revision int64) (Doc, 
 		return op.Doc, err
 	}
 	if transition.HaveSameRules(op.Doc.Channel, next) {
-		return op.Doc, op.AwaitConverged(ctx)
+		return op.Doc, op.awaitConverged(ctx)
 	}
 	if next.IsActive() && !changesOnlyShares(op.Doc.Channel, next) {
-		if err := op.AwaitConverged(ctx); err != nil {
+		if err := op.awaitConverged(ctx); err != nil {
 			return op.Doc, err
 		}
 		if err := prepareFirstShare(ctx, op, next); err != nil {
@@ -37,7 +37,7 @@ func (s *Store) Undo(ctx context.Context, channel string, revision int64) (Doc, 
 	if err := op.Publish(ctx, next, nil, noteUndo.New(to)); err != nil {
 		return op.Doc, err
 	}
-	return op.Doc, op.AwaitConverged(ctx)
+	return op.Doc, op.awaitConverged(ctx)
 }
 
 // Undone returns the document that Store.Undo would publish over doc. Store.Undone has the

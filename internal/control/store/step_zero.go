@@ -30,7 +30,7 @@ func (s *Store) Zero(ctx context.Context, channel string, color sdk.Color, why s
 			return Doc{}, err
 		}
 		if z := op.Doc.Zero; z != nil && z.Color == color {
-			op.RecordRevision(ctx)
+			op.recordRevision(ctx)
 			return op.Doc, awaitZeroInForce(ctx, op, color)
 		}
 		next, err := transition.SetColorToZero(op.Doc.Channel, sdk.Zero{Color: color, By: s.settings.Author, At: time.Now().UTC().Truncate(time.Second), Why: why})
@@ -50,29 +50,29 @@ func (s *Store) Zero(ctx context.Context, channel string, color sdk.Color, why s
 // publishZero publishes an emergency stop, which withdraws the colour. It does not fence off a runner that
 // is already taking the colour out.
 func publishZero(ctx context.Context, op *operation, next *sdk.Channel, color sdk.Color) error {
-	down, err := FindDownServices(ctx, op, color.Other())
+	down, err := findDownServices(ctx, op, color.Other())
 	if err != nil {
 		return err
 	}
-	isNeeded := func(b fleet.Blocker) bool { return !op.IsInterchangeable(b.Service) }
+	isNeeded := func(b fleet.Blocker) bool { return !op.isInterchangeable(b.Service) }
 	if len(down) > 0 && len(down) < len(op.Doc.Services) && !slices.ContainsFunc(down, isNeeded) {
 		op.Warn(textStillGetsCalls.New(message.Color(color), fleet.DescribeAll(down)))
-	} else if err := RefuseDownServices(op, down); err != nil {
+	} else if err := refuseDownServices(op, down); err != nil {
 		return err
 	}
 	if op.Doc.IsWithdrawn(color) && op.Settings.Fence == 0 {
-		return op.PublishKeepingFence(ctx, next, noteZero.New(message.Color(color)))
+		return op.publishKeepingFence(ctx, next, noteZero.New(message.Color(color)))
 	}
-	SetDeadline(op, next, color)
+	setDeadline(op, next, color)
 	return op.Publish(ctx, next, nil, noteZero.New(message.Color(color)))
 }
 
 // awaitZeroInForce waits until the processes follow an emergency stop.
 func awaitZeroInForce(ctx context.Context, op *operation, color sdk.Color) error {
 	if !op.Doc.IsWithdrawn(color) { // a stored zero of an earlier version has no deadline
-		return op.AwaitConverged(ctx)
+		return op.awaitConverged(ctx)
 	}
-	return newDrain(op, color).AwaitWithdrawalInForce(ctx)
+	return newDrain(op, color).awaitWithdrawalInForce(ctx)
 }
 
 // ErrOperatorRequired means that only an operator who gives a reason may make this decision.
@@ -92,5 +92,5 @@ func (s *Store) Lift(ctx context.Context, channel string) (Doc, error) {
 	if err := op.Publish(ctx, next, err, noteLift.New()); err != nil {
 		return op.Doc, err
 	}
-	return op.Doc, op.AwaitConverged(ctx)
+	return op.Doc, op.awaitConverged(ctx)
 }

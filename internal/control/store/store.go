@@ -48,11 +48,11 @@ func (s *Store) Hooks() hookRunner {
 	return hookRunner{Documents: s.Documents(), Settings: s.settings, State: s.state.hooks}
 }
 
-// GoodbyeCache returns the cache of the processes that have shut down cleanly.
-func (s *Store) GoodbyeCache() *roster.GoodbyeCache { return &s.state.goodbyes }
+// goodbyeCache returns the cache of the processes that have shut down cleanly.
+func (s *Store) goodbyeCache() *roster.GoodbyeCache { return &s.state.goodbyes }
 
-// SharedRoster returns the roster that all operations on the channel share.
-func (s *Store) SharedRoster(channel string) *roster.Roster {
+// sharedRoster returns the roster that all operations on the channel share.
+func (s *Store) sharedRoster(channel string) *roster.Roster {
 	s.state.mu.Lock()
 	defer s.state.mu.Unlock()
 	if s.state.rosters[channel] == nil {

@@ -307,7 +307,7 @@ func TestRepairDoesNotTakeOutServingColor(t *testing.T) {
 	now.Revision = 9
 	for _, ch := range []*sdk.Channel{old, now} {
 		text, _ := memory.Load(t.Context(), sdk.ChannelDataID("checkout"))
-		if _, err := s.PublishChannel(t.Context(), ch, text, message.Text("test")); err != nil {
+		if _, err := s.publishChannel(t.Context(), ch, text, message.Text("test")); err != nil {
 			t.Fatal(err)
 		}
 	}

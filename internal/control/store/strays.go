@@ -13,10 +13,10 @@ import (
 // straySearchTimeout limits the search in all other namespaces together.
 const straySearchTimeout = 5 * time.Second
 
-// FindStrays searches the namespaces that the reports name for further processes of their services. It asks only the
+// findStrays searches the namespaces that the reports name for further processes of their services. It asks only the
 // servers of the backend: an address in a report must not receive the login of an operator. It leaves out what it
 // cannot read, because the login may have no right there.
-func (s *Store) FindStrays(ctx context.Context, reports []sdk.Report) (strays []fleet.StrayProcess) {
+func (s *Store) findStrays(ctx context.Context, reports []sdk.Report) (strays []fleet.StrayProcess) {
 	backend, ok := s.backend.(interface {
 		AgentsIn(ctx context.Context, namespace string) ([]sdk.Report, error)
 	})

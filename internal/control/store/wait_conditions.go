@@ -20,5 +20,5 @@ var (
 	waitQuietTime      = message.Declare("wait.for.quiet-time", "quiet time of %s")
 	waitDrainCheck     = message.Declare("wait.for.drain-check", "drain check of %s")
 	waitNextBatch      = message.Declare("wait.for.next-batch", "next batch of %s")
-	waitStage          = message.Declare("wait.for.stage", "%s is %s") // a colour and the result of [DescribeStage]
+	waitStage          = message.Declare("wait.for.stage", "%s is %s") // a colour and the result of [describeStage]
 )

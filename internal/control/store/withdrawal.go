@@ -18,8 +18,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// SetDeadline withdraws the colour in the next document. It keeps a deadline that is already published.
-func SetDeadline(op *operation, next *sdk.Channel, color sdk.Color) {
+// setDeadline withdraws the colour in the next document. It keeps a deadline that is already published.
+func setDeadline(op *operation, next *sdk.Channel, color sdk.Color) {
 	now := time.Now()
 	next.Drains = transition.WithDrain(next, color, sdk.Drain{By: op.Settings.Author, Since: now, Deadline: now.Add(op.Settings.AbortLimit)})
 }
@@ -40,15 +40,15 @@ func (d *drain) newWithdrawal() *withdrawal {
 	return &withdrawal{drain: d, deadline: time.Now().Add(left)}
 }
 
-// AwaitWithdrawalInForce waits until all processes have converged; for those of the withdrawn colour only
+// awaitWithdrawalInForce waits until all processes have converged; for those of the withdrawn colour only
 // until the deadline. It publishes nothing.
-func (d *drain) AwaitWithdrawalInForce(ctx context.Context) error {
-	op, w, doc := d.op, d.newWithdrawal(), ToFleetDocument(d.op.Doc)
+func (d *drain) awaitWithdrawalInForce(ctx context.Context) error {
+	op, w, doc := d.op, d.newWithdrawal(), toFleetDocument(d.op.Doc)
 	for elapsed := op.Storage.Documents().StartStopwatch(); ; {
 		err := op.Await(ctx, waitConverged.New(), op.Settings.Timeout-elapsed(), func(r *roster.Roster) []fleet.Blocker {
 			waived := doc
 			waived.Channel = doc.Clone()
-			waived.Waived = op.WaiveFaultyServices(r, op.IsInterchangeable).Waived
+			waived.Waived = op.waiveFaultyServices(r, op.isInterchangeable).Waived
 			found := certificate.CheckWithdrawalConverged(r.Roster, waived, d.color, op.RequiredProcesses)
 			if w.openWork = found.UntilDeadline; time.Now().Before(w.deadline) {
 				return fleet.SortBlockers(slices.Concat(found.Firm, found.UntilDeadline))
@@ -79,7 +79,7 @@ func (d *drain) FinishWithdrawal(ctx context.Context) (*Certificate, error) {
 	if err := w.takeOutByDeadline(ctx); err != nil {
 		return nil, err
 	}
-	out := ToFleetDocument(op.Doc)
+	out := toFleetDocument(op.Doc)
 	listing, cancel := context.WithTimeout(ctx, maxBrokerWait)
 	d.uncoveredWork = findUncoveredWork(listing, op, d.color)
 	cancel()
@@ -106,7 +106,7 @@ func (d *drain) FinishWithdrawal(ctx context.Context) (*Certificate, error) {
 // currentCertificate returns the valid certificate of the colour, or nil if there is none or it cannot be
 // read.
 func (w *withdrawal) currentCertificate(ctx context.Context) *Certificate {
-	if c, err := CheckCertificate(ctx, w.op.Storage, w.op.Doc, w.color, nil); err == nil && c != nil && c.Drained {
+	if c, err := checkCertificate(ctx, w.op.Storage, w.op.Doc, w.color, nil); err == nil && c != nil && c.Drained {
 		return c
 	}
 	return nil
@@ -120,7 +120,7 @@ func (w *withdrawal) takeOutByDeadline(ctx context.Context) error {
 		return nil
 	}
 	limit := time.Until(w.deadline)
-	if op.IsOutage() && !op.Settings.Force {
+	if op.isOutage() && !op.Settings.Force {
 		limit = max(limit, time.Second) // it begins to count when the time to reconnect is over
 	}
 	if err := w.await(ctx, waitEndOfWork.New(message.Color(w.color)), limit); err != nil && !isTimeout(err) {
@@ -145,7 +145,7 @@ func (w *withdrawal) takeOutByDeadline(ctx context.Context) error {
 // serves, a rollback first waits until that process is back or ignored.
 func (w *withdrawal) takeOutWhenOtherColorServes(ctx context.Context) error {
 	err := w.takeOut(ctx, noteAbortOut)
-	left := w.op.TimeLeftToReconnect()
+	left := w.op.timeLeftToReconnect()
 	if refusal, ok := errors.AsType[*transition.RuleError](err); !ok || refusal.Rule != transition.RuleS2 || left <= 0 {
 		return err
 	}
@@ -179,7 +179,7 @@ func (w *withdrawal) awaitQuiet(ctx context.Context, wasCertified bool) (time.Du
 		}
 		quiet := op.Settings.QuietTime
 		if !op.Settings.IsQuietTimeSet {
-			quiet = min(quiet, op.MaxCallTransitTime(), maxDefaultQuietTime)
+			quiet = min(quiet, op.maxCallTransitTime(), maxDefaultQuietTime)
 		}
 		started, err := w.observeQuietTime(ctx, quiet, before)
 		if err != nil {
@@ -189,7 +189,7 @@ func (w *withdrawal) awaitQuiet(ctx context.Context, wasCertified bool) (time.Du
 			w.abandon(slices.Concat(w.openWork, started))
 			return quiet, nil
 		}
-		op.Settings.Emit(Restarted{Channel: op.Doc.Name, What: waitQuietTime.New(message.Color(color)), Why: started})
+		op.Settings.emit(Restarted{Channel: op.Doc.Name, What: waitQuietTime.New(message.Color(color)), Why: started})
 		if !pause.For(ctx, op.Settings.PollInterval) {
 			return 0, context.Cause(ctx)
 		}
@@ -239,7 +239,7 @@ const maxReportWait = 2 * time.Second
 // await waits until the current document has no blockers, and asks for new reports from time to time.
 // Later revisions do not restart the wait.
 func (w *withdrawal) await(ctx context.Context, what message.Message, limit time.Duration) error {
-	op, doc, began := w.op, ToFleetDocument(w.op.Doc), time.Now()
+	op, doc, began := w.op, toFleetDocument(w.op.Doc), time.Now()
 	isBehind := func(b fleet.Blocker) bool { return b.Kind == fleet.KindBehind }
 	findBlockers := func(r *roster.Roster) []fleet.Blocker {
 		found := certificate.CheckWithdrawal(r.Roster, doc, w.color, op.RequiredProcesses)
@@ -252,7 +252,7 @@ func (w *withdrawal) await(ctx context.Context, what message.Message, limit time
 	elapsed := op.Storage.Documents().StartStopwatch()
 	intervals := backoff.Policy{First: firstRefreshInterval(op), Max: maxRefreshInterval}.Start()
 	for {
-		err := op.WithoutForce().Await(ctx, what, min(intervals.Next(), limit-elapsed()), findBlockers)
+		err := op.withoutForce().Await(ctx, what, min(intervals.Next(), limit-elapsed()), findBlockers)
 		failed, ok := errors.AsType[*WaitError](err)
 		switch {
 		case !ok:
@@ -291,7 +291,7 @@ func (w *withdrawal) acceptOtherPublish(ctx context.Context, cause error) error 
 		return cause
 	}
 	was := w.op.Doc.Drains.Of(w.color).Deadline
-	if err := w.op.ReloadDocument(ctx); err != nil {
+	if err := w.op.reloadDocument(ctx); err != nil {
 		return err
 	}
 	if doc := w.op.Doc; !doc.IsWithdrawn(w.color) || !doc.Drains.Of(w.color).Deadline.Equal(was) {

@@ -31,14 +31,14 @@ const (
 	minP99Limit         = store.DefaultClientTimeout
 )
 
-// Headroom checks whether the processes of the colour can handle their load after the step. The
+// headroom checks whether the processes of the colour can handle their load after the step. The
 // expected load is the requests of all processes of the service times the share of the colour,
 // spread evenly over the colour's processes.
 //
 // The default limit is based on the highest load that a process of either colour has shown. That
 // value is never below the mean, so noise alone does not fail a step. Headroom also fails if a
 // process of the colour is much slower than the other processes of its service.
-func Headroom(h *plan.Headroom, to Takeover, reports []sdk.Report) Answer {
+func headroom(h *plan.Headroom, to Takeover, reports []sdk.Report) Answer {
 	limit := h.Limit
 	if limit == 0 {
 		limit = plan.DefaultHeadroom
@@ -147,8 +147,8 @@ func configuredLimitOrDefault[V any](values map[string]V, service string, color 
 	return shown
 }
 
-// Logs checks the number of log records that the processes write for requests of a colour.
-func Logs(e *plan.ErrorLogs, channel string, color sdk.Color, reports []sdk.Report) Answer {
+// logs checks the number of log records that the processes write for requests of a colour.
+func logs(e *plan.ErrorLogs, channel string, color sdk.Color, reports []sdk.Report) Answer {
 	logged, started, counting := 0.0, 0.0, 0
 	for i := range reports {
 		r := &reports[i]
@@ -177,8 +177,8 @@ func Logs(e *plan.ErrorLogs, channel string, color sdk.Color, reports []sdk.Repo
 	return newAnswer(Passes, text)
 }
 
-// Uptime checks the time since the start of each process of a colour.
-func Uptime(least time.Duration, now time.Time, services []string, color sdk.Color, reports []sdk.Report) Answer {
+// uptime checks the time since the start of each process of a colour.
+func uptime(least time.Duration, now time.Time, services []string, color sdk.Color, reports []sdk.Report) Answer {
 	for _, service := range services {
 		n := 0
 		for i := range reports {

@@ -77,7 +77,7 @@ func (k *Evaluator) checkCondition(ctx context.Context, sender outbound.Client, 
 	case *plan.Query:
 		return checkQuery(ctx, sender, c, s)
 	case *plan.ErrorLogs:
-		return k.evaluateReports(ctx, s.Channel, func(reports []sdk.Report) Answer { return Logs(c, s.Channel, s.Color, reports) })
+		return k.evaluateReports(ctx, s.Channel, func(reports []sdk.Report) Answer { return logs(c, s.Channel, s.Color, reports) })
 	case *plan.Headroom:
 		return k.checkHeadroom(ctx, c, s)
 	case *plan.Split:
@@ -101,7 +101,7 @@ func (k *Evaluator) checkHeadroom(ctx context.Context, h *plan.Headroom, s Subje
 		}
 		absent := slices.IndexFunc(to.Services, mayBeRestarting)
 		to.Services = slices.DeleteFunc(slices.Clone(to.Services), mayBeRestarting)
-		if a := Headroom(h, to, reports); absent < 0 || a.Verdict != Passes {
+		if a := headroom(h, to, reports); absent < 0 || a.Verdict != Passes {
 			return a
 		}
 		return newAnswer(NoData, textNoProcess.New(s.Takeover.Services[absent], message.Color(to.Color)))
@@ -152,7 +152,7 @@ func (s Subject) runCommand(ctx context.Context, command string) Answer {
 func (k *Evaluator) checkWarmUp(ctx context.Context, sender outbound.Client, w *plan.WarmUp, s Subject) Answer {
 	return k.evaluateReports(ctx, s.Channel, func(reports []sdk.Report) Answer {
 		if w.Uptime > 0 {
-			if a := Uptime(w.Uptime, time.Now(), s.Services, s.Color, reports); a.Verdict != Passes {
+			if a := uptime(w.Uptime, time.Now(), s.Services, s.Color, reports); a.Verdict != Passes {
 				return a
 			}
 		}
@@ -224,7 +224,7 @@ func checkQuery(ctx context.Context, sender outbound.Client, q *plan.Query, s Su
 			if err != nil {
 				return answerForQueryError(err)
 			}
-			if a := Enough(sum(n), q.MinSamples); a.Verdict != Passes {
+			if a := enough(sum(n), q.MinSamples); a.Verdict != Passes {
 				a.Text = textFinding.New(message.Color(c), a.Text)
 				return a
 			}

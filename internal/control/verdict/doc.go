@@ -1,7 +1,7 @@
 // Package verdict evaluates the conditions for a release to continue. It uses commands,
 // HTTP and Prometheus servers, and the reports of the processes.
 //
-// An [Evaluator] collects the data. [Number], [Compare], [Logs], [Headroom], [Split], [Uptime] and
+// An [Evaluator] collects the data. [Number], [Compare], [logs], [headroom], [Split], [uptime] and
 // [Total] are pure functions that turn the data into an [Answer]. [Judge] is the pure function that
 // compares the new code with the old. Package release decides how often a gate is checked, how many
 // failures it tolerates, and the consequences.

@@ -127,8 +127,8 @@ func Compare(c *plan.Comparison, is, other float64) Answer {
 	return newAnswer(Passes, text)
 }
 
-// Enough checks the number of observations.
-func Enough(samples, least float64) Answer {
+// enough checks the number of observations.
+func enough(samples, least float64) Answer {
 	if math.IsNaN(samples) || samples < least {
 		value, limit := formatApart(samples, least, 'g', 6)
 		return newAnswer(NoData, textFewSamples.New(value, limit))

@@ -119,7 +119,7 @@ func TestHeadroomLimitsLoadPerProcess(t *testing.T) {
 		{"nothing carried", plan.Headroom{}, []sdk.Report{fresh}, Passes, ""},
 		{"too little to count", plan.Headroom{}, []sdk.Report{calm, calm, fresh}, Passes, ""},
 	} {
-		got := Headroom(&tt.h, Takeover{"c", []string{"order"}, sdk.Green, 1}, tt.reports)
+		got := headroom(&tt.h, Takeover{"c", []string{"order"}, sdk.Green, 1}, tt.reports)
 		if got.Verdict != tt.want || !strings.Contains(got.Text.String(), tt.text) {
 			t.Errorf("%s: %v, %q; want %v, %q", tt.name, got.Verdict, got.Text, tt.want, tt.text)
 		}
@@ -138,12 +138,12 @@ func TestHeadroomPassesWithEqualProcessCounts(t *testing.T) {
 			}
 		}
 		to := Takeover{"c", []string{"order"}, sdk.Green, rapid.Float64Range(0.5, 1).Draw(t, "share")}
-		if got := Headroom(&plan.Headroom{}, to, reports); got.Verdict != Passes {
+		if got := headroom(&plan.Headroom{}, to, reports); got.Verdict != Passes {
 			t.Fatalf("%+v", got)
 		}
 		// More traffic on the same processes never improves the result.
-		if less := Headroom(&plan.Headroom{Limit: 1.2}, Takeover{"c", to.Services, to.Color, to.Share / 2}, reports); less.Verdict == Fails {
-			if got := Headroom(&plan.Headroom{Limit: 1.2}, to, reports); got.Verdict != Fails {
+		if less := headroom(&plan.Headroom{Limit: 1.2}, Takeover{"c", to.Services, to.Color, to.Share / 2}, reports); less.Verdict == Fails {
+			if got := headroom(&plan.Headroom{Limit: 1.2}, to, reports); got.Verdict != Fails {
 				t.Fatalf("%+v, and more: %+v", less, got)
 			}
 		}
@@ -172,7 +172,7 @@ func TestErrorLogsAreComparedWithLimits(t *testing.T) {
 		{"no requests", plan.ErrorLogs{PerRequest: new(0.01)}, sdk.Blue, []sdk.Report{silent}, NoData},
 		{"nobody counts", plan.ErrorLogs{Max: new(1.0)}, sdk.Blue, []sdk.Report{deaf}, NoData},
 	} {
-		if got := Logs(&tt.e, "c", tt.color, tt.reports); got.Verdict != tt.want {
+		if got := logs(&tt.e, "c", tt.color, tt.reports); got.Verdict != tt.want {
 			t.Errorf("%s: %+v, want %v", tt.name, got, tt.want)
 		}
 	}
@@ -185,11 +185,11 @@ func TestUptime(t *testing.T) {
 	}
 	all := []sdk.Report{up("order", sdk.Blue, time.Minute), up("stock", sdk.Blue, time.Hour), up("order", sdk.Green, 0)}
 	for least, want := range map[time.Duration]Verdict{time.Minute: Passes, 61 * time.Second: NoData} {
-		if got := Uptime(least, now, []string{"order", "stock"}, sdk.Blue, all); got.Verdict != want {
+		if got := uptime(least, now, []string{"order", "stock"}, sdk.Blue, all); got.Verdict != want {
 			t.Errorf("%s: %+v, want %v", least, got, want)
 		}
 	}
-	if got := Uptime(0, now, []string{"order", "stock"}, sdk.Green, all); got.Verdict != NoData || !strings.Contains(got.Text.String(), "stock") {
+	if got := uptime(0, now, []string{"order", "stock"}, sdk.Green, all); got.Verdict != NoData || !strings.Contains(got.Text.String(), "stock") {
 		t.Errorf("%+v, want that stock is missing", got)
 	}
 }

@@ -33,8 +33,8 @@ var (
 	errSpanTooLarge = fmt.Errorf("a span or a resource is %w of %s: limit the number and length of attributes in the exporter", jsonstream.ErrTooLarge, value.Size(maxSpanSize))
 )
 
-// Serve handles an export request. It calls add with the spans only if the whole request is valid.
-func Serve(w http.ResponseWriter, req *http.Request, add func([]crossings.Span)) {
+// serve handles an export request. It calls add with the spans only if the whole request is valid.
+func serve(w http.ResponseWriter, req *http.Request, add func([]crossings.Span)) {
 	if req.Method != http.MethodPost {
 		w.Header().Set("Allow", http.MethodPost)
 		http.Error(w, "want POST", http.StatusMethodNotAllowed)

@@ -45,7 +45,7 @@ func (r *Receiver) ServeHTTP(w http.ResponseWriter, req *http.Request) { ServeEx
 // ServeExport handles an export request like a [Receiver], for programs that process the spans
 // themselves. It calls add with the spans only if the whole request is valid.
 func ServeExport(w http.ResponseWriter, req *http.Request, add func([]crossings.Span)) {
-	Serve(w, req, add)
+	serve(w, req, add)
 }
 
 func (r *Receiver) add(spans []crossings.Span) {

@@ -23,8 +23,8 @@ type Address struct {
 
 const expectedFormat = "host:port, such as 10.0.0.1:8848"
 
-// Parse parses one address.
-func Parse(text string) (Address, error) {
+// parse parses one address.
+func parse(text string) (Address, error) {
 	refuse := func(cause string) (Address, error) {
 		return Address{}, &value.Error{Value: text, Cause: cause, Want: expectedFormat}
 	}
@@ -97,7 +97,7 @@ func (a Address) HostPort(port uint16) string {
 func List(text string) ([]Address, error) {
 	var all []Address
 	for _, item := range value.Split(text, ",，、;；\n\r") {
-		a, err := Parse(item)
+		a, err := parse(item)
 		if err != nil {
 			return nil, err
 		}

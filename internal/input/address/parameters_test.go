@@ -24,7 +24,7 @@ func TestCutParameters(t *testing.T) {
 
 func TestErrorsAboutParametersHaveNoValues(t *testing.T) {
 	_, _, misspelled := CutParameters("nacos://a:8848?password=pw1&namespce=live")
-	_, unsupported := Parse("nacos://a:8848?password=pw1")
+	_, unsupported := parse("nacos://a:8848?password=pw1")
 	for want, err := range map[string]error{"did you mean namespace?": misspelled, "has parameters": unsupported} {
 		if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "pw1") {
 			t.Errorf("got %v, want %q and no password", err, want)

@@ -127,7 +127,7 @@ func TestEnvValueIsCleaned(t *testing.T) {
 		"public\n": "public", " BLUE_GREEN ": "BLUE_GREEN", "cart\r\n": "cart", `"cart"`: "cart", "'s3cret'\n": "s3cret", `" secret "`: " secret ",
 		`""quoted""`: `"quoted"`, `"`: `"`, "": "", `it"s`: `it"s`,
 	} {
-		if got := CleanEnvValue(text); got != want {
+		if got := cleanEnvValue(text); got != want {
 			t.Errorf("%q: got %q, want %q", text, got, want)
 		}
 	}

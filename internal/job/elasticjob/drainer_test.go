@@ -291,7 +291,7 @@ func TestClearRemovesRunMarks(t *testing.T) {
 		blue := w.zk.startInstance(jobPath, blue1, "1")
 		blue.startShard("3", true)
 		w.publish(sdk.Out, sdk.Full)
-		if err := w.drainer.Clear("settle", 3); !errors.Is(err, ErrLive) {
+		if err := w.drainer.Clear("settle", 3); !errors.Is(err, errLive) {
 			t.Errorf("while it runs: got %v, want it refused", err)
 		}
 		blue.endSession()

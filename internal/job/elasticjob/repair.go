@@ -10,13 +10,13 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// ErrLive is returned by [Drainer.Clear] if the instance that runs the item still exists.
-var ErrLive = errors.New("the instance that runs the shard is still registered")
+// errLive is returned by [Drainer.Clear] if the instance that runs the item still exists.
+var errLive = errors.New("the instance that runs the shard is still registered")
 
 // Clear removes the marks that a dead instance has left on an item. The item then counts as not
 // running, and ElasticJob may start it on another server. Use Clear for a job that is [Stuck] or
 // [Unknown] because of this item, after you have made sure that the process is dead. If the
-// instance still exists, the error wraps [ErrLive].
+// instance still exists, the error wraps [errLive].
 func (d *Drainer) Clear(job string, item int) error {
 	s, err := d.tree.readJob(job, false)
 	if err != nil {
@@ -26,7 +26,7 @@ func (d *Drainer) Clear(job string, item int) error {
 	var ops []any
 	for _, m := range s.Items[item].Marks {
 		if by, there := s.Instances[m.Instance]; there && by.CreatedZxid < m.Zxid {
-			return fmt.Errorf("elasticjob: clear the running marks of job %s, shard %d on instance %s: %w", job, item, m.Instance, ErrLive)
+			return fmt.Errorf("elasticjob: clear the running marks of job %s, shard %d on instance %s: %w", job, item, m.Instance, errLive)
 		}
 		ops = append(ops, &zk.DeleteRequest{Path: path + m.Kind, Version: -1})
 	}

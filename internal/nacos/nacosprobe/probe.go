@@ -35,9 +35,9 @@ const (
 	tlsAlertTimeout = 300 * time.Millisecond // time for a server to refuse the client's certificate
 )
 
-// Diagnose connects to the servers like a client and logs in. It returns the errors with the addresses
+// diagnose connects to the servers like a client and logs in. It returns the errors with the addresses
 // if no server works, and nil otherwise. The error contains no secrets.
-func Diagnose(ctx context.Context, t Target) error {
+func diagnose(ctx context.Context, t Target) error {
 	var config *tls.Config
 	if t.TLS.Enable {
 		var err error

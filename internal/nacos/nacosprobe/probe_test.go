@@ -64,7 +64,7 @@ func TestServerWithoutGRPCPortIsExplained(t *testing.T) {
 	down, old := unreachableServer(t), serve(t, nil)
 	old.GrpcPort = down.GrpcPort
 	for server, want := range map[constant.ServerConfig]bool{old: true, down: false} {
-		err := Diagnose(t.Context(), Target{Servers: []constant.ServerConfig{server}})
+		err := diagnose(t.Context(), Target{Servers: []constant.ServerConfig{server}})
 		if err == nil || strings.Contains(err.Error(), "upgrade a Nacos 1") != want {
 			t.Errorf("got %v, want an error that names Nacos 1: %t", err, want)
 		}
@@ -104,7 +104,7 @@ func TestDiagnose(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 			defer cancel()
-			err := Diagnose(ctx, tt.target)
+			err := diagnose(ctx, tt.target)
 			if tt.want == nil {
 				if err != nil {
 					t.Errorf("Why = %v, want nil", err)

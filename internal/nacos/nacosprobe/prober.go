@@ -111,7 +111,7 @@ func (p *Prober) latestProbe() *probeResult {
 		defer close(l.done)
 		ctx, cancel := context.WithTimeout(p.ctx, probeTimeout)
 		defer cancel()
-		l.err = Diagnose(ctx, p.target)
+		l.err = diagnose(ctx, p.target)
 	})
 	return l
 }

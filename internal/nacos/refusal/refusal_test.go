@@ -56,7 +56,7 @@ func TestRetry(t *testing.T) {
 		earliest, latest time.Duration
 	}{
 		"the limit ends":    {throttled, 3 * time.Second, time.Hour, false, 3 * time.Second, 3*time.Second + Backoff.Max},
-		"the limit stays":   {throttled, time.Hour, time.Hour, true, RetryTime, RetryTime + Backoff.Max},
+		"the limit stays":   {throttled, time.Hour, time.Hour, true, retryTime, retryTime + Backoff.Max},
 		"the caller leaves": {throttled, time.Hour, time.Second, true, time.Second, time.Second},
 		"final":             {FromAnswer(403, ""), time.Hour, time.Hour, true, 0, 0},
 		"unknown":           {ErrUnexplained, time.Hour, time.Hour, true, 0, 0},

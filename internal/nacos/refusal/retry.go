@@ -9,20 +9,20 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/wait/pause"
 )
 
-// RetryTime is how long [Retry] repeats a request. After that, the loop of the caller takes over, and
+// retryTime is how long [Retry] repeats a request. After that, the loop of the caller takes over, and
 // logs the cause.
-const RetryTime = 10 * time.Second
+const retryTime = 10 * time.Second
 
 // Backoff spaces the attempts of a refused request. Nacos counts requests per second, so longer delays gain little.
 var Backoff = backoff.Policy{First: 250 * time.Millisecond, Max: 4 * time.Second, Jitter: true}
 
-// Retry repeats a request after temporary refusals, for [RetryTime] or until ctx ends. It returns the
+// Retry repeats a request after temporary refusals, for [retryTime] or until ctx ends. It returns the
 // last result. It returns an unknown refusal at once, because the caller may have to check its effect first.
 func Retry[T any](ctx context.Context, request func() (T, error)) (T, error) {
 	began := time.Now()
 	for delays := Backoff.Start(); ; {
 		result, err := request()
-		if ClassOf(err) != Temporary || time.Since(began) >= RetryTime {
+		if ClassOf(err) != Temporary || time.Since(began) >= retryTime {
 			return result, err
 		}
 		if !pause.For(ctx, delays.Next()) {

@@ -17,9 +17,9 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/input/value"
 )
 
-// EnvTrustedModules is the environment variable that lists modules whose version counts as known, whatever
+// envTrustedModules is the environment variable that lists modules whose version counts as known, whatever
 // it is. It is for forks, and for builds that record no versions. It never overrides a wrong shape.
-const EnvTrustedModules = "BLUE_GREEN_TRUSTED_MODULES"
+const envTrustedModules = "BLUE_GREEN_TRUSTED_MODULES"
 
 // Library describes a library with private parts. Pass it to [Declare]. A test of the
 // fallback replaces the variable with a Library that has neither KnownVersions nor CheckShape.
@@ -45,7 +45,7 @@ type Library struct {
 }
 
 // IsKnown reports whether the private parts of the linked version may be used. Without CheckShape, a fork, a
-// local directory and a version that cannot be determined are unknown, unless [EnvTrustedModules] names the module.
+// local directory and a version that cannot be determined are unknown, unless [envTrustedModules] names the module.
 // IsKnown may be called concurrently, and from init.
 func (l *Library) IsKnown() bool {
 	l.checkOnce.Do(func() {
@@ -57,7 +57,7 @@ func (l *Library) IsKnown() bool {
 }
 
 func (l *Library) findObstacle() error {
-	isTrusted := slices.Contains(value.List(value.Getenv(EnvTrustedModules)), l.Module)
+	isTrusted := slices.Contains(value.List(value.Getenv(envTrustedModules)), l.Module)
 	switch {
 	case !isTrusted && slices.Contains(l.UnsafeVersions, l.linkedVersion):
 		return errors.New("they are known to be unsafe with this version")

@@ -53,7 +53,7 @@ func TestOnlyUnknownVersionWarnsAndOnlyOnce(t *testing.T) {
 }
 
 func TestTrustedModuleIsKnownInAnyVersion(t *testing.T) {
-	t.Setenv(EnvTrustedModules, "example.com/a, example.com/b")
+	t.Setenv(envTrustedModules, "example.com/a, example.com/b")
 	for module, want := range map[string]bool{"example.com/b": true, "example.com/c": false} {
 		if got := (&Library{Module: module}).IsKnown(); got != want {
 			t.Errorf("%s: got %t, want %t", module, got, want)

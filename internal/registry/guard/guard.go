@@ -244,7 +244,7 @@ func (g *Guard) reconcile(ctx context.Context, follow bool) {
 		return
 	}
 	want = g.addWeightsIfInUse(want, lists)
-	plans := NewPlans(want, g.id, lists, g.cfg.ColorOf)
+	plans := newPlans(want, g.id, lists, g.cfg.ColorOf)
 	g.processes.observe(plans, time.Now())
 	g.callRules.findOldDubbo(records, plans)
 	g.reportProcesses()

@@ -227,7 +227,7 @@ func TestNewPlans(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			var got []result
-			for _, s := range NewPlans(c.want, id, [][]Instance{c.list}, colorFromMetadata)[0].Steps {
+			for _, s := range newPlans(c.want, id, [][]Instance{c.list}, colorFromMetadata)[0].Steps {
 				got = append(got, result{s.Edit.Enabled, s.Edit.Weight, s.Edit.Metadata[KeyGuard], s.Held})
 				if s.Edit.Metadata[registry.KeyColor] != "blue" || s.Edit.Metadata[registry.KeyService] != "order" {
 					t.Errorf("metadata %v, want blue of order", s.Edit.Metadata)
@@ -242,7 +242,7 @@ func TestNewPlans(t *testing.T) {
 
 // An interface that only one colour offers is drained together with this colour.
 func TestInterfaceOfOnlyOneColorIsDrained(t *testing.T) {
-	for _, p := range NewPlans(disabledState, sdk.Identity{Service: "order", Color: sdk.Blue}, [][]Instance{blueAndGreenInstances[:1], blueAndGreenInstances}, colorFromMetadata) {
+	for _, p := range newPlans(disabledState, sdk.Identity{Service: "order", Color: sdk.Blue}, [][]Instance{blueAndGreenInstances[:1], blueAndGreenInstances}, colorFromMetadata) {
 		if len(p.Steps) != 1 || p.Steps[0].Held {
 			t.Errorf("got %+v, want it disabled", p.Steps)
 		}

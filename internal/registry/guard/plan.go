@@ -93,13 +93,13 @@ type Plan struct {
 	Uncoloured []string // addresses of instances without a colour
 }
 
-// NewPlans returns one plan for each name of the service. lists contains all instances under each
+// newPlans returns one plan for each name of the service. lists contains all instances under each
 // name. If colorOf is nil, the instances register their colour as [registry.KeyColor].
 //
 // NewPlans never disables the last live colour: while no list contains an enabled and healthy
 // instance of the other colour, instances that would be disabled are held. An instance that was
 // already disabled when the guard first edited it stays disabled.
-func NewPlans(want registry.State, id sdk.Identity, lists [][]Instance, colorOf func(Instance) sdk.Color) []Plan {
+func newPlans(want registry.State, id sdk.Identity, lists [][]Instance, colorOf func(Instance) sdk.Color) []Plan {
 	plans := make([]Plan, len(lists))
 	otherLives, writesColor := false, colorOf != nil
 	if colorOf == nil {

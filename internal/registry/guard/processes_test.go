@@ -144,7 +144,7 @@ func TestWrongVersionGetsTheLowestWeight(t *testing.T) {
 func TestRegisteredColorIsNotOverwritten(t *testing.T) {
 	blue, plain := javaInstance("10.0.0.1", ""), javaInstance("10.0.0.2", "")
 	blue.Weight, blue.Metadata[registry.KeyColor] = 7, "blue"
-	p := NewPlans(enabledState, sdk.Identity{Service: "order", Color: sdk.Blue}, [][]Instance{{blue, plain}}, nil)[0]
+	p := newPlans(enabledState, sdk.Identity{Service: "order", Color: sdk.Blue}, [][]Instance{{blue, plain}}, nil)[0]
 	if len(p.Steps) != 1 || len(p.Uncoloured) != 1 || p.Steps[0].Edit.Metadata[registry.KeyColor] != "" {
 		t.Errorf("got %+v, want one edit without a colour, and one instance without a colour", p)
 	}

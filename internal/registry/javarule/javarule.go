@@ -56,8 +56,8 @@ func Edit(rule, application, channel string, services []string) (string, error) 
 	return setServices(rule, application, "attachments["+Attachment(channel)+"]", services)
 }
 
-// EditOwnColor is like [Edit], for the conditions by which the application calls services on its own colour.
-func EditOwnColor(rule, application string, services []string) (string, error) {
+// editOwnColor is like [Edit], for the conditions by which the application calls services on its own colour.
+func editOwnColor(rule, application string, services []string) (string, error) {
 	if err := checkLiteral(application); err != nil {
 		return "", err
 	}

@@ -89,7 +89,7 @@ func TestEachChannelHasItsOwnAttachment(t *testing.T) {
 }
 
 func TestOwnColorComesFirstAndKeepsOtherConditions(t *testing.T) {
-	both, err := EditOwnColor(storedRule, "cart", []string{"stock", "cart"})
+	both, err := editOwnColor(storedRule, "cart", []string{"stock", "cart"})
 	want := strings.Replace(storedRule, "conditions:\n", `conditions:
   - "application = cart & bg.color = blue => bg.color = blue & bg.service = cart,stock"
   - "application = cart & bg.color = green => bg.color = green & bg.service = cart,stock"
@@ -97,7 +97,7 @@ func TestOwnColorComesFirstAndKeepsOtherConditions(t *testing.T) {
 	if err != nil || both != want {
 		t.Fatalf("got %v and\n%s\nwant\n%s", err, both, want)
 	}
-	if got, err := EditOwnColor(both, "cart", nil); err != nil || got != storedRule {
+	if got, err := editOwnColor(both, "cart", nil); err != nil || got != storedRule {
 		t.Errorf("without the own colour: got %v and\n%s\nwant\n%s", err, got, storedRule)
 	}
 	if got := edit(t, both, "checkout"); !strings.Contains(got, "application = cart") || strings.Contains(got, "attachments") {

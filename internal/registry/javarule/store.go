@@ -20,14 +20,14 @@ func Replace(ctx context.Context, s Store, dataID, text, old string) error {
 	return s.Publish(ctx, dataID, text, old)
 }
 
-// StoreOwnColor applies [EditOwnColor] to the stored rule of an application. It writes only if that changes the rule.
+// StoreOwnColor applies [editOwnColor] to the stored rule of an application. It writes only if that changes the rule.
 func StoreOwnColor(ctx context.Context, s Store, application string, services []string) error {
 	id := DataID(application)
 	old, err := s.Load(ctx, id)
 	if err != nil {
 		return textJavaRule.NewError(id, Group, err)
 	}
-	next, err := EditOwnColor(old, application, services)
+	next, err := editOwnColor(old, application, services)
 	if err == nil && next != old {
 		err = Replace(ctx, s, id, next, old)
 	}

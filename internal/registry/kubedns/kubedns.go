@@ -14,11 +14,11 @@ type Search struct{ Namespace, Domain string }
 // OwnSearch returns the search path of this process.
 var OwnSearch = sync.OnceValue(func() Search {
 	text, _ := os.ReadFile("/etc/resolv.conf") // without the file, only full names mean a Service
-	return Parse(string(text))
+	return parse(string(text))
 })
 
-// Parse returns the search path in the text of resolv.conf.
-func Parse(text string) Search {
+// parse returns the search path in the text of resolv.conf.
+func parse(text string) Search {
 	for line := range strings.Lines(text) {
 		if words := strings.Fields(line); len(words) > 1 && words[0] == "search" {
 			if namespace, domain, ok := strings.Cut(words[1], ".svc."); ok {

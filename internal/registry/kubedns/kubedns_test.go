@@ -3,8 +3,8 @@ package kubedns
 import "testing"
 
 func TestKeyOf(t *testing.T) {
-	pod := Parse("nameserver 10.96.0.10\nsearch shop.svc.k8s.example svc.k8s.example k8s.example\n")
-	laptop, order := Parse("search example.com\n"), Key{"order", "shop"}
+	pod := parse("nameserver 10.96.0.10\nsearch shop.svc.k8s.example svc.k8s.example k8s.example\n")
+	laptop, order := parse("search example.com\n"), Key{"order", "shop"}
 	for host, want := range map[string][2]Key{ // in the pod, and on the laptop
 		"order":                           {order},
 		"Order.shop":                      {order},

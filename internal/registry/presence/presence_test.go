@@ -65,7 +65,7 @@ func TestWatchesShareAConnectionAndOutlastItsLoss(t *testing.T) {
 		}
 		first.Stop()
 		memnet.Current().Silence("10.0.0.1")
-		wantStateAfter(t, MaxSilence, second, Silent)
+		wantStateAfter(t, maxSilence, second, Silent)
 		wantStateAfter(t, heartbeatInterval, second, Serving)
 	})
 }
@@ -77,8 +77,8 @@ func TestCallerGivesUpOnASilentPort(t *testing.T) {
 		defer w.Close()
 		watch := w.Watch(Endpoint{"10.0.0.1:4711", "ABC"}, func() {})
 		wantStateAfter(t, 0, watch, Asked)
-		wantStateAfter(t, FirstAnswerTime, watch, Silent)
-		wantStateAfter(t, giveUpTime+2*MaxSilence, watch, Gone)
+		wantStateAfter(t, firstAnswerTime, watch, Silent)
+		wantStateAfter(t, giveUpTime+2*maxSilence, watch, Gone)
 	})
 }
 

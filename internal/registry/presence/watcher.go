@@ -15,11 +15,11 @@ import (
 )
 
 const (
-	// FirstAnswerTime is how long a provider counts as [Asked] without any answer. A provider that stops serves for half a
+	// firstAnswerTime is how long a provider counts as [Asked] without any answer. A provider that stops serves for half a
 	// second after its callers have learnt of that. So no call fails if a firewall drops the question.
-	FirstAnswerTime = 250 * time.Millisecond
-	// MaxSilence is the longest time between two heartbeats of a provider that is [Serving].
-	MaxSilence = heartbeatInterval + MaxCheckTime + time.Second
+	firstAnswerTime = 250 * time.Millisecond
+	// maxSilence is the longest time between two heartbeats of a provider that is [Serving].
+	maxSilence = heartbeatInterval + MaxCheckTime + time.Second
 	// giveUpTime is how long a caller keeps asking a provider that is [Silent].
 	giveUpTime = 5 * time.Minute
 )
@@ -97,7 +97,7 @@ func (w *Watcher) Probe(e Endpoint, done func(error)) {
 		return
 	}
 	w.running.Go(func() {
-		ctx, cancel := context.WithTimeout(w.ctx, MaxSilence)
+		ctx, cancel := context.WithTimeout(w.ctx, maxSilence)
 		defer cancel()
 		conn, err := network.Dial(ctx, e.address)
 		if err == nil {
@@ -160,7 +160,7 @@ func (w *Watcher) setState(ctx context.Context, q *inquiry, s State) {
 
 // ask follows a provider until it is gone or ctx ends. It connects again after a silence or a broken connection.
 func (w *Watcher) ask(ctx context.Context, q *inquiry) {
-	overdue := time.AfterFunc(FirstAnswerTime, func() { w.setState(ctx, q, Silent) })
+	overdue := time.AfterFunc(firstAnswerTime, func() { w.setState(ctx, q, Silent) })
 	defer overdue.Stop()
 	for heardAt := time.Now(); time.Since(heardAt) < giveUpTime; {
 		err := listen(ctx, q.endpoint, func() { overdue.Stop() }, func() {
@@ -186,7 +186,7 @@ func isFinal(err error) bool {
 
 // listen connects to a provider and reads its heartbeats. It returns why they have ended.
 func listen(ctx context.Context, e Endpoint, onGreeting, onHeartbeat func()) error {
-	dialing, cancel := context.WithTimeout(ctx, MaxSilence)
+	dialing, cancel := context.WithTimeout(ctx, maxSilence)
 	conn, err := network.Dial(dialing, e.address)
 	if cancel(); err != nil {
 		return err
@@ -206,7 +206,7 @@ func listen(ctx context.Context, e Endpoint, onGreeting, onHeartbeat func()) err
 }
 
 func expect(conn net.Conn, text string) error {
-	_ = conn.SetReadDeadline(time.Now().Add(MaxSilence)) // the read fails too
+	_ = conn.SetReadDeadline(time.Now().Add(maxSilence)) // the read fails too
 	got := make([]byte, len(text))
 	if _, err := io.ReadFull(conn, got); err != nil {
 		return err

@@ -31,8 +31,8 @@ func (r Reference) VersionAndGroup() (version, group string) {
 	return version, cmp.Or(group, r.RegistryGroup)
 }
 
-// MaxUnresolved limits the references in a section, so that it fits into a report.
-const MaxUnresolved = 16
+// maxUnresolved limits the references in a section, so that it fits into a report.
+const maxUnresolved = 16
 
 // Unresolved returns the value of an [UnresolvedSection]. hasProvider has all references of a part.
 func Unresolved(hasProvider map[Reference]bool) any {
@@ -48,7 +48,7 @@ func Unresolved(hasProvider map[Reference]bool) any {
 	slices.SortFunc(all, func(a, b Reference) int {
 		return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.RegistryGroup, b.RegistryGroup))
 	})
-	return all[:min(len(all), MaxUnresolved)]
+	return all[:min(len(all), maxUnresolved)]
 }
 
 // ListenErrorSection is the name of the section with the reason why a server of the process does not listen.

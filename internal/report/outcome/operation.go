@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// MaxTotalledOperations limits the operations with totals of one colour. Further ones count under "".
-const MaxTotalledOperations = 512
+// maxTotalledOperations limits the operations with totals of one colour. Further ones count under "".
+const maxTotalledOperations = 512
 
 // colorTotals counts the [Totals] of one colour since it was opened.
 type colorTotals struct {
@@ -54,7 +54,7 @@ type counter struct {
 func (t *colorTotals) find(k Key) (*operation, Key) {
 	all := *t.operations.Load()
 	o := all[k]
-	if o == nil && len(all) >= MaxTotalledOperations {
+	if o == nil && len(all) >= maxTotalledOperations {
 		k.Name = ""
 		o = all[k]
 	}

@@ -76,7 +76,7 @@ func (c *Channel) TotalsText(now time.Time, heap, goroutines int64) string {
 		sets = totals.rejectionExamples.appendTo(totals.failureExamples.appendTo(sets))
 		t.Tests = append(t.Tests, totals.tests.list()...)
 		operations := *totals.operations.Load()
-		t.IsTruncated = t.IsTruncated || len(operations) >= MaxTotalledOperations
+		t.IsTruncated = t.IsTruncated || len(operations) >= maxTotalledOperations
 		for _, o := range operations {
 			if read := o.read(&c.recorder.marks); len(read.Marks) > 0 {
 				t.Operations = append(t.Operations, read)

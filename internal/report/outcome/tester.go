@@ -57,7 +57,7 @@ func (t *testedOperations) add(k Key, hasSucceeded bool) bool {
 		*known = *known || hasSucceeded
 		return isFirstSuccess
 	}
-	if len(t.hasSucceeded) >= MaxTotalledOperations {
+	if len(t.hasSucceeded) >= maxTotalledOperations {
 		return false
 	}
 	if t.hasSucceeded == nil {

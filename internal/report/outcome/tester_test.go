@@ -48,7 +48,7 @@ func TestTestersOnlyMarkOperationsAsTried(t *testing.T) {
 func TestTestsDoNotDisplaceCountsOfUsers(t *testing.T) {
 	_, c := newTestedChannel(Limit{Bytes: 1000})
 	c.CountRequest(&Request{Key: Key{Call, 1, "Place"}})
-	for i := range 2 * MaxTotalledOperations {
+	for i := range 2 * maxTotalledOperations {
 		c.CountTest(&Request{Key: Key{Call, 1, fmt.Sprint("Method", i)}})
 	}
 	if got := reportedTotals(t, c); got.IsTruncated || got.Operations[0].Name != "Place" || len(got.Tests) == 0 || len(got.Text()) > 1000 {

@@ -83,8 +83,8 @@ func (h History) Text() string {
 	return base64.RawStdEncoding.EncodeToString(b)
 }
 
-// ErrMalformed is wrapped by the errors of [Parse].
-var ErrMalformed = errors.New("malformed request statistics")
+// errMalformed is wrapped by the errors of [Parse].
+var errMalformed = errors.New("malformed request statistics")
 
 // Upper limits of the numbers in a text. They keep sums far from an overflow.
 const (
@@ -99,11 +99,11 @@ const (
 func Parse(text string) (History, error) {
 	data, err := base64.RawStdEncoding.DecodeString(text)
 	if err != nil {
-		return History{}, fmt.Errorf("%w: %w", ErrMalformed, err)
+		return History{}, fmt.Errorf("%w: %w", errMalformed, err)
 	}
 	r := &reader{data: data}
 	if v := r.readNumber(maxCount); v != formatVersion {
-		return History{}, fmt.Errorf("%w: unsupported format version %d, want %d", ErrMalformed, v, formatVersion)
+		return History{}, fmt.Errorf("%w: unsupported format version %d, want %d", errMalformed, v, formatVersion)
 	}
 	h := History{CompleteUntil: time.UnixMilli(r.readNumber(maxMillis)), MaxReportInterval: time.Duration(r.readNumber(maxReportIntervalMillis)) * time.Millisecond}
 	h.ReopenedSlot[1], h.ReopenedSlot[2] = Slot(r.readNumber(maxSlot)), Slot(r.readNumber(maxSlot))
@@ -123,7 +123,7 @@ func Parse(text string) (History, error) {
 		}
 	}
 	if r.hasError {
-		return History{}, fmt.Errorf("%w: a number is missing or out of range", ErrMalformed)
+		return History{}, fmt.Errorf("%w: a number is missing or out of range", errMalformed)
 	}
 	h.LaterScopes = Scope(highDigit*colorCount + lowDigit)
 	return h, nil

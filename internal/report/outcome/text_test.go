@@ -55,8 +55,8 @@ func TestParseRejectsMalformedInput(t *testing.T) {
 		"nothing": "", "no base64": "!", "a later version": "Ag", "a cut text": sampleText[:len(sampleText)-4],
 		"more failures than requests": History{Streams: []Stream{{Key{}, []Interval{{0, 1, Counts{Ended: 1, Failed: 2}}}}}}.Text(),
 	} {
-		if _, err := Parse(text); !errors.Is(err, ErrMalformed) {
-			t.Errorf("%s: got %v, want %v", name, err, ErrMalformed)
+		if _, err := Parse(text); !errors.Is(err, errMalformed) {
+			t.Errorf("%s: got %v, want %v", name, err, errMalformed)
 		}
 	}
 }

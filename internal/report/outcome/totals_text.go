@@ -102,15 +102,15 @@ func (t Totals) Text() string {
 	return base64.RawStdEncoding.EncodeToString(w)
 }
 
-// ParseTotals reads the result of [Totals.Text]. Its errors wrap [ErrMalformed].
+// ParseTotals reads the result of [Totals.Text]. Its errors wrap [errMalformed].
 func ParseTotals(text string) (t Totals, err error) {
 	data, err := base64.RawStdEncoding.DecodeString(text)
 	if err != nil {
-		return Totals{}, fmt.Errorf("%w: %w", ErrMalformed, err)
+		return Totals{}, fmt.Errorf("%w: %w", errMalformed, err)
 	}
 	r := &reader{data: data}
 	if v := r.readNumber(maxCount); v != totalsVersion {
-		return Totals{}, fmt.Errorf("%w: unsupported format version %d, want %d", ErrMalformed, v, totalsVersion)
+		return Totals{}, fmt.Errorf("%w: unsupported format version %d, want %d", errMalformed, v, totalsVersion)
 	}
 	t.Share[1], t.Share[2], t.IsTruncated = int(r.readNumber(math.MaxInt32)), int(r.readNumber(math.MaxInt32)), r.readNumber(1) == 1
 	t.IsBrief = r.readNumber(1) == 1
@@ -122,7 +122,7 @@ func ParseTotals(text string) (t Totals, err error) {
 	}
 	marks, name := make([]Mark, 0, 16), ""
 	count := r.readCount(len(r.data))
-	t.Operations = slices.Grow(t.Operations, min(count, MaxTotalledOperations))
+	t.Operations = slices.Grow(t.Operations, min(count, maxTotalledOperations))
 	for range count {
 		o := Operation{Key: Key{Kind: Kind(r.readNumber(255)), Color: Color(r.readNumber(colorCount - 1))}}
 		name = r.readNameAfter(name)
@@ -140,7 +140,7 @@ func ParseTotals(text string) (t Totals, err error) {
 		}
 	}
 	if r.hasError {
-		return Totals{}, fmt.Errorf("%w: a number is missing or out of range", ErrMalformed)
+		return Totals{}, fmt.Errorf("%w: a number is missing or out of range", errMalformed)
 	}
 	t.Examples = r.readExamples()
 	t.Tests = r.readTests()
@@ -150,7 +150,7 @@ func ParseTotals(text string) (t Totals, err error) {
 // readTests returns nil for bytes that it cannot read, like [reader.readExamples].
 func (r *reader) readTests() (tests []Test) {
 	name := ""
-	for range r.readCount(colorCount * MaxTotalledOperations) {
+	for range r.readCount(colorCount * maxTotalledOperations) {
 		t := Test{Key{Kind: Kind(r.readNumber(255)), Color: Color(r.readNumber(colorCount - 1))}, r.readNumber(1) == 1}
 		name = r.readNameAfter(name)
 		if t.Name = makePrintable(name); t.Kind <= Job {

@@ -120,7 +120,7 @@ func (b *Backlog) describeStalls() Topic {
 		switch lasted := b.stallTime(q); {
 		case q.State == Shared && lasted >= longPollTime:
 			t.UnreadFor = max(t.UnreadFor, toSeconds(lasted))
-		case q.State == Reading && lasted >= MinStall:
+		case q.State == Reading && lasted >= minStall:
 			t = t.Plus(Topic{Stalled: 1, StalledFor: toSeconds(lasted), NewestStall: toSeconds(lasted)})
 		}
 	}

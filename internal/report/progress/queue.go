@@ -69,8 +69,8 @@ func (q *queue) stallTime() time.Duration {
 
 func (q *queue) describe(now time.Time) Topic {
 	t := Topic{Wait: toSeconds(q.wait.last), Pause: toSeconds(q.pause.at(now))}
-	hasLeft := now.Sub(q.activeAt) > 2*q.retryDelay+MinStall // the retries have ended, so another process has the queue
-	if q.stallTime() < MinStall || hasLeft {
+	hasLeft := now.Sub(q.activeAt) > 2*q.retryDelay+minStall // the retries have ended, so another process has the queue
+	if q.stallTime() < minStall || hasLeft {
 		return t
 	}
 	t.Stalled = 1

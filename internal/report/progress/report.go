@@ -22,8 +22,8 @@ const (
 	minDelay = 2 * time.Second
 )
 
-// MinStall is how long a queue must have work and finish none to count as stalled.
-const MinStall = 5 * time.Second
+// minStall is how long a queue must have work and finish none to count as stalled.
+const minStall = 5 * time.Second
 
 // Seconds is a duration in a report.
 type Seconds int32
@@ -44,7 +44,7 @@ func (Report) ChangeKey() string { return "" }
 // Topic describes the queues of one topic in a base group and its coloured groups, or the loop of a worker.
 type Topic struct {
 	Name string `json:"name"` // the base group and the topic
-	// Stalled counts the queues that have finished nothing for [MinStall]. Blocked counts those of them whose first
+	// Stalled counts the queues that have finished nothing for [minStall]. Blocked counts those of them whose first
 	// message fails again and again. StalledFor is the longest of these times, and NewestStall the shortest.
 	Stalled     int     `json:"stalled,omitempty"`
 	Blocked     int     `json:"blocked,omitempty"`

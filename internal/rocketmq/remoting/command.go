@@ -107,11 +107,11 @@ func ReadCommand(r io.Reader) (*Command, error) {
 	if _, err := io.ReadFull(r, frame); err != nil {
 		return nil, message.Because.NewError(ErrFrame, err)
 	}
-	return Decode(frame)
+	return decode(frame)
 }
 
-// Decode parses a frame without its length. The command's body refers to the memory of frame.
-func Decode(frame []byte) (*Command, error) {
+// decode parses a frame without its length. The command's body refers to the memory of frame.
+func decode(frame []byte) (*Command, error) {
 	if len(frame) < 4 {
 		return nil, textFrameShort.NewError(ErrFrame, len(frame))
 	}

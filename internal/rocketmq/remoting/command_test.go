@@ -81,7 +81,7 @@ func TestMalformedFrames(t *testing.T) {
 func TestBinaryHeader(t *testing.T) {
 	header := "\x00\x11" + "\x00" + "\x01\xd9" + "\x00\x00\x00\x07" + "\x00\x00\x00\x01" + // code, language, version, opaque, flag
 		"\x00\x00\x00\x02no" + "\x00\x00\x00\x0e" + "\x00\x05topic" + "\x00\x00\x00\x03a%b"
-	got, err := Decode([]byte("\x01\x00\x00" + string(rune(len(header))) + header + "body"))
+	got, err := decode([]byte("\x01\x00\x00" + string(rune(len(header))) + header + "body"))
 	want := &Command{Code: 17, Language: "JAVA", Version: 473, Opaque: 7, Flag: FlagResponse, Remark: "no", Fields: map[string]string{"topic": "a%b"}, Body: []byte("body"), Binary: true}
 	if err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v, %v; want %+v", got, err, want)

@@ -82,10 +82,10 @@ type brokerBody struct {
 // masterID is the ID of the broker that accepts commits.
 const masterID = "0"
 
-// ErrStaticTopic means that the topic is static: its queues have logical numbers and can move
+// errStaticTopic means that the topic is static: its queues have logical numbers and can move
 // between brokers. Go clients treat the numbers as those of the brokers' queues, and miss messages
 // when a queue moves.
-var ErrStaticTopic = message.DeclareError("broker.static-topic", "static topics are not supported by Go clients; use an ordinary topic")
+var errStaticTopic = message.DeclareError("broker.static-topic", "static topics are not supported by Go clients; use an ordinary topic")
 
 // parseRoute parses the answer of a name server.
 func parseRoute(topic string, body []byte) (*Route, error) {
@@ -94,7 +94,7 @@ func parseRoute(topic string, body []byte) (*Route, error) {
 		return nil, err
 	}
 	if len(raw.StaticQueueMapping) > 0 {
-		return nil, ErrStaticTopic
+		return nil, errStaticTopic
 	}
 	r := &Route{Topic: topic}
 	add := func(to *[]Queue, broker string, n int) {

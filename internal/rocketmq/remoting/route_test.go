@@ -73,7 +73,7 @@ func TestStaticTopic(t *testing.T) {
 	const body = `{"brokerDatas":[{"brokerAddrs":{"0":"127.0.0.1:10911"},"brokerName":"broker-a","cluster":"DefaultCluster"}],
 		"queueDatas":[{"brokerName":"broker-a","perm":6,"readQueueNums":4,"topicSysFlag":0,"writeQueueNums":4}],
 		"topicQueueMappingByBroker":{"broker-a":{"bname":"broker-a","currIdMap":{0:0,1:1,2:2,3:3},"epoch":1797881566708,"scope":"__global__","topic":"s","totalQueues":4}}}`
-	if _, err := parseRoute("s", []byte(body)); !errors.Is(err, ErrStaticTopic) {
-		t.Errorf("got %v, want %v", err, ErrStaticTopic)
+	if _, err := parseRoute("s", []byte(body)); !errors.Is(err, errStaticTopic) {
+		t.Errorf("got %v, want %v", err, errStaticTopic)
 	}
 }

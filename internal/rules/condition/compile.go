@@ -151,7 +151,7 @@ func (c *Compiler) compile(q *Condition) (Test, error) {
 	var err error
 	switch {
 	case q.Chance != 0:
-		t.kind, t.chance.salt = kindChance, Salt(c.Salt)
+		t.kind, t.chance.salt = kindChance, salt(c.Salt)
 		t.chance.upperBound, err = basisPoints(q.Chance)
 	case q.Time != nil:
 		t.kind = kindTime
@@ -224,7 +224,7 @@ func (h percentLeaf) hashPosition(seed uint32) uint32 {
 	x += 0x9e3779b97f4a7c15
 	x = (x ^ x>>30) * 0xbf58476d1ce4e5b9
 	x = (x ^ x>>27) * 0x94d049bb133111eb
-	return uint32((x ^ x>>31) >> 32 * Points >> 32)
+	return uint32((x ^ x>>31) >> 32 * points >> 32)
 }
 
 // Line is the result of one condition, for display.

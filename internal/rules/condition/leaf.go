@@ -83,16 +83,16 @@ func checkRange(n, most int) error {
 	return nil
 }
 
-// Points is the number of positions on the scale to which values are hashed.
-const Points = 10_000
+// points is the number of positions on the scale to which values are hashed.
+const points = 10_000
 
-// Point returns the position of a value on this scale: the 32-bit murmur3 hash of the value, with
+// point returns the position of a value on this scale: the 32-bit murmur3 hash of the value, with
 // the hash of the salt as seed. It must never change, because processes of all versions must get
 // the same result.
-func Point(salt uint32, value string) uint32 { return murmur3.SeedStringSum32(salt, value) % Points }
+func point(salt uint32, value string) uint32 { return murmur3.SeedStringSum32(salt, value) % points }
 
-// Salt returns the hash of a salt for [Point].
-func Salt(text string) uint32 { return murmur3.StringSum32(text) }
+// salt returns the hash of a salt for [point].
+func salt(text string) uint32 { return murmur3.StringSum32(text) }
 
 func basisPoints(percent float64) (uint32, error) {
 	exact := math.Round(percent * 100)
@@ -108,7 +108,7 @@ func (h percentLeaf) evaluate(v string) Answer {
 	if v == "" {
 		return Unknown
 	}
-	return answerOf(Point(h.salt, v) < h.upperBound)
+	return answerOf(point(h.salt, v) < h.upperBound)
 }
 
 type thousandthsLeaf int

@@ -33,8 +33,8 @@ const APIVersion = "bluegreen/v1"
 
 // Errors of lists.
 var (
-	ErrTooLarge = message.DeclareError("rules.list-too-large.v2", "list is too large")
-	ErrList     = message.DeclareError("rules.list-invalid.v2", "invalid list")
+	errTooLarge = message.DeclareError("rules.list-too-large.v2", "list is too large")
+	errList     = message.DeclareError("rules.list-invalid.v2", "invalid list")
 )
 
 // Header contains the metadata of a list.
@@ -70,7 +70,7 @@ func checkName(s string) error {
 // the line number.
 func NewList(h Header, ids string) (*List, error) {
 	if n := firstLineWithHashSignInID(ids); n > 0 {
-		return nil, textListComment.NewError(ErrList, n)
+		return nil, textListComment.NewError(errList, n)
 	}
 	return newList(h, ids)
 }
@@ -95,10 +95,10 @@ func firstLineWithHashSignInID(ids string) (n int) {
 // processes have the same list.
 func newList(h Header, ids string) (*List, error) {
 	if err := checkName(h.Name); err != nil {
-		return nil, message.Because.NewError(ErrList, err)
+		return nil, message.Because.NewError(errList, err)
 	}
 	if len(ids) > maxListBytes {
-		return nil, textSizeAndLimit.NewError(ErrTooLarge, len(ids), maxListBytes)
+		return nil, textSizeAndLimit.NewError(errTooLarge, len(ids), maxListBytes)
 	}
 	size := 16
 	for size < 2*strings.Count(ids, "\n") && size < 2*MaxIDs {
@@ -117,14 +117,14 @@ func newList(h Header, ids string) (*List, error) {
 			continue
 		}
 		if len(line) > maxIDBytes {
-			return nil, textListLongID.NewError(ErrList, n, len(line), maxIDBytes)
+			return nil, textListLongID.NewError(errList, n, len(line), maxIDBytes)
 		}
 		at := l.find(text.String(), line)
 		if l.hashTable[at] != 0 {
 			continue
 		}
 		if l.IDs == MaxIDs {
-			return nil, textListManyIDs.NewError(ErrTooLarge, n, MaxIDs)
+			return nil, textListManyIDs.NewError(errTooLarge, n, MaxIDs)
 		}
 		l.hashTable[at] = uint32(text.Len()) + 1
 		l.IDs++
@@ -176,7 +176,7 @@ func (l *List) Each(f func(id string) bool) {
 const headerSeparator = "---\n"
 
 // Document returns the list as a document for publishing: the header as YAML, followed by the
-// compressed IDs. The error wraps [ErrTooLarge] if the document is longer than [MaxDocument].
+// compressed IDs. The error wraps [errTooLarge] if the document is longer than [MaxDocument].
 func (l *List) Document() (string, error) {
 	h := l.Header
 	h.APIVersion = APIVersion
@@ -194,7 +194,7 @@ func (l *List) Document() (string, error) {
 		return "", err
 	}
 	if b.Len() > MaxDocument {
-		return "", textListCompressed.NewError(ErrTooLarge, l.IDs, b.Len(), MaxDocument)
+		return "", textListCompressed.NewError(errTooLarge, l.IDs, b.Len(), MaxDocument)
 	}
 	return b.String(), nil
 }
@@ -203,30 +203,30 @@ func (l *List) Document() (string, error) {
 func ParseList(doc string) (_ *List, err error) {
 	defer func() {
 		if p := recover(); p != nil { // unusual input can make the YAML reader panic
-			err = fmt.Errorf("%w: %v", ErrList, p)
+			err = fmt.Errorf("%w: %v", errList, p)
 		}
 	}()
 	if len(doc) > MaxDocument {
-		return nil, textSizeAndLimit.NewError(ErrTooLarge, len(doc), MaxDocument)
+		return nil, textSizeAndLimit.NewError(errTooLarge, len(doc), MaxDocument)
 	}
 	head, packed, ok := strings.Cut(doc, "\n"+headerSeparator)
 	if !ok || len(head) > 4<<10 {
-		return nil, textListSeparator.NewError(ErrList)
+		return nil, textListSeparator.NewError(errList)
 	}
 	var h Header
 	if err := yaml.Unmarshal([]byte(head), &h); err != nil {
-		return nil, message.Because.NewError(ErrList, err)
+		return nil, message.Because.NewError(errList, err)
 	}
 	if h.APIVersion != APIVersion || h.Revision <= 0 {
-		return nil, textListHeader.NewError(ErrList, h.APIVersion, h.Revision, APIVersion)
+		return nil, textListHeader.NewError(errList, h.APIVersion, h.Revision, APIVersion)
 	}
 	unpack, err := gzip.NewReader(base64.NewDecoder(base64.StdEncoding, strings.NewReader(packed)))
 	if err != nil {
-		return nil, message.Because.NewError(ErrList, err)
+		return nil, message.Because.NewError(errList, err)
 	}
 	var ids strings.Builder
 	if _, err := io.Copy(&ids, io.LimitReader(unpack, maxListBytes+1)); err != nil {
-		return nil, message.Because.NewError(ErrList, err)
+		return nil, message.Because.NewError(errList, err)
 	}
 	return newList(h, ids.String())
 }

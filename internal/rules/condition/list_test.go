@@ -86,7 +86,7 @@ func heapBytes() int64 {
 }
 
 func TestInvalidListsAreRejected(t *testing.T) {
-	if _, err := NewList(Header{Name: "A"}, ""); !errors.Is(err, ErrList) {
+	if _, err := NewList(Header{Name: "A"}, ""); !errors.Is(err, errList) {
 		t.Errorf("bad name: %v", err)
 	}
 	if _, err := NewList(Header{Name: "a"}, "x\n"+strings.Repeat("y", 300)); err == nil || !strings.Contains(err.Error(), "line 2") {
@@ -99,7 +99,7 @@ func TestInvalidListsAreRejected(t *testing.T) {
 	for i := range MaxIDs + 1 {
 		b.WriteString(strconv.Itoa(i) + "\n")
 	}
-	if _, err := NewList(Header{Name: "a"}, b.String()); !errors.Is(err, ErrTooLarge) || !strings.Contains(err.Error(), "line 2000001") {
+	if _, err := NewList(Header{Name: "a"}, b.String()); !errors.Is(err, errTooLarge) || !strings.Contains(err.Error(), "line 2000001") {
 		t.Errorf("too many ids: %v", err)
 	}
 	for _, doc := range []string{"", "x", "apiVersion: bluegreen/v1\n---\n", "apiVersion: v9\nlist: a\nrevision: 1\n---\nH4sIAAAAAAAA/wMAAAAAAAAAAAA=", strings.Repeat("x", MaxDocument+1), "{[a]: 1, <<: 1}\n---\n"} {

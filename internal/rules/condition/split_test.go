@@ -25,7 +25,7 @@ func TestMurmur3(t *testing.T) {
 		if got := murmur3.SeedStringSum32(v.seed, v.text); got != v.want {
 			t.Errorf("%q, seed %#x: %#x, want %#x", v.text, v.seed, got, v.want)
 		}
-		if got, want := Point(v.seed, v.text), v.want%10_000; got != want {
+		if got, want := point(v.seed, v.text), v.want%10_000; got != want {
 			t.Errorf("Point(%#x, %q) = %d, want %d", v.seed, v.text, got, want)
 		}
 	}
@@ -57,7 +57,7 @@ func TestSplitIsEven(t *testing.T) {
 	} {
 		counts := make([]int, cells)
 		for i := range n {
-			counts[Point(Salt("checkout\n2026-11-21-a"), id(i))*cells/Points]++
+			counts[point(salt("checkout\n2026-11-21-a"), id(i))*cells/points]++
 		}
 		if p := chiSquare(counts, n/cells); p < minPValue {
 			t.Errorf("%s: p = %g, want %g or more", name, p, minPValue)
@@ -69,7 +69,7 @@ func TestSplitIsEven(t *testing.T) {
 	} {
 		counts := make([]int, cells)
 		for i := range n {
-			counts[percentLeaf{salt: Salt("x")}.hashPosition(seed(i))*cells/Points]++
+			counts[percentLeaf{salt: salt("x")}.hashPosition(seed(i))*cells/points]++
 		}
 		if p := chiSquare(counts, n/cells); p < minPValue {
 			t.Errorf("%s: p = %g, want %g or more", name, p, minPValue)
@@ -127,10 +127,10 @@ func TestLargerPercentageKeepsAllMembers(t *testing.T) {
 func TestSaltsAreIndependent(t *testing.T) {
 	const users, cells = 100_000, 10
 	counts := make([]int, cells*cells)
-	a, b := Salt("checkout\nrelease-1"), Salt("checkout\nrelease-2")
+	a, b := salt("checkout\nrelease-1"), salt("checkout\nrelease-2")
 	for u := range users {
 		id := strconv.Itoa(u)
-		counts[Point(a, id)*cells/Points*cells+Point(b, id)*cells/Points]++
+		counts[point(a, id)*cells/points*cells+point(b, id)*cells/points]++
 	}
 	if p := chiSquare(counts, users/cells/cells); p < minPValue {
 		t.Errorf("p = %g, want %g or more", p, minPValue)

@@ -31,14 +31,14 @@ func Listen(address string) (net.Listener, error) {
 	return net.Listen("tcp", address)
 }
 
-// ProcessModel is a [Model] with several processes, each of which has its own host.
-type ProcessModel interface {
+// processModel is a [Model] with several processes, each of which has its own host.
+type processModel interface {
 	ListenAs(boot, address string) (net.Listener, error)
 }
 
 // ListenAs is like [Listen] for code that cannot know the simulated host of its process. boot identifies the process.
 func ListenAs(boot, address string) (net.Listener, error) {
-	if m, ok := Simulated.(ProcessModel); ok {
+	if m, ok := Simulated.(processModel); ok {
 		return m.ListenAs(boot, address)
 	}
 	return Listen(address)

@@ -49,7 +49,7 @@ var CodeDescriptions = []string{
 var (
 	ErrProblemsFound  = errors.New("the check has found problems")
 	ErrProxyOutdated  = errors.New("the change is published, but the proxy may have the old traffic split")
-	ErrReleaseRunning = errors.New("the release is still running")
+	errReleaseRunning = errors.New("the release is still running")
 	ErrNeedsOperator  = errors.New("the release waits for an operator")
 	ErrReleaseGivenUp = errors.New("the release was given up")
 	ErrAllRestarted   = errors.New("no process is left to restart")
@@ -66,7 +66,7 @@ func Code(err error) int {
 		return ProblemsFound
 	case errors.Is(err, ErrProxyOutdated):
 		return ProxyOutdated
-	case errors.Is(err, ErrReleaseRunning):
+	case errors.Is(err, errReleaseRunning):
 		return ReleaseRunning
 	case errors.Is(err, ErrNeedsOperator):
 		return NeedsOperator

@@ -15,7 +15,7 @@ func (e releaseStateError) Unwrap() error { return e.error }
 // ErrorForRelease returns nil if the release is completed. Otherwise the error stands for its state.
 // problem is the reason why the release cannot continue by itself, or nil.
 func ErrorForRelease(rec *record.Record, problem error) error {
-	reason := ErrReleaseRunning
+	reason := errReleaseRunning
 	switch status := rec.State.Status; {
 	case status == record.Completed:
 		return nil

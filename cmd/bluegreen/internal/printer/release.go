@@ -72,7 +72,7 @@ func WriteSummary(out io.Writer, b *status.Board, isVerbose bool) {
 	if !t.LastChance.IsZero() {
 		fmt.Fprintln(out, t.LastChance)
 	}
-	WriteNext(out, rec.Channel, t)
+	writeNext(out, rec.Channel, t)
 	WriteFixHint(out, rec)
 }
 
@@ -168,8 +168,8 @@ func FormatTimeLeft(t *timeline.Timeline) string {
 	return text
 }
 
-// WriteNext writes the next action, and then the other commands.
-func WriteNext(out io.Writer, channel string, t *timeline.Timeline) {
+// writeNext writes the next action, and then the other commands.
+func writeNext(out io.Writer, channel string, t *timeline.Timeline) {
 	label := "possible commands"
 	if t.Next.Command != "" {
 		WriteFact(out, "next", t.Next.Text(channel))

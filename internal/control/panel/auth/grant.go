@@ -23,7 +23,7 @@ var channelNamePattern = regexp.MustCompile(`^[a-z0-9][a-z0-9._-]{0,63}$`)
 // ParseGrant reads a text such as "admin", "operator:checkout+search" or "alerts:checkout".
 func ParseGrant(text string) (Grant, error) {
 	name, channels, isLimited := strings.Cut(text, ":")
-	role, err := ParseRole(name)
+	role, err := parseRole(name)
 	switch {
 	case err != nil && name != alertsOnly:
 		return Grant{}, fmt.Errorf("unknown role %q (want viewer, operator, admin or alerts)", name)

@@ -23,8 +23,8 @@ func (r Role) String() string {
 	return roleNames[r]
 }
 
-// ParseRole returns the role with the name viewer, operator or admin.
-func ParseRole(text string) (Role, error) {
+// parseRole returns the role with the name viewer, operator or admin.
+func parseRole(text string) (Role, error) {
 	for r := Viewer; r <= Admin; r++ {
 		if r.String() == text {
 			return r, nil

@@ -11,8 +11,8 @@ import (
 	"strings"
 )
 
-// ErrInvalidToken is wrapped by the errors about invalid tokens.
-var ErrInvalidToken = errors.New("want NAME ROLE sha256:HASH, with viewer, operator, admin or alerts as the role")
+// errInvalidToken is wrapped by the errors about invalid tokens.
+var errInvalidToken = errors.New("want NAME ROLE sha256:HASH, with viewer, operator, admin or alerts as the role")
 
 // Token admits a user. It keeps only a hash of the secret.
 type Token struct {
@@ -50,7 +50,7 @@ func NewToken(name string, role Role) (t Token, secret string, err error) {
 func (g Grant) NewToken(name string) (t Token, secret string, err error) {
 	hasRights := g.isAlertsOnly || g.role >= Viewer && g.role <= Admin
 	if name == "" || strings.ContainsAny(name, " \t\r\n#") || !hasRights {
-		return t, "", fmt.Errorf("token %q: %w", name, ErrInvalidToken)
+		return t, "", fmt.Errorf("token %q: %w", name, errInvalidToken)
 	}
 	secret = newSecret()
 	return newToken(name, g, sha256.Sum256([]byte(secret))), secret, nil
@@ -90,11 +90,11 @@ func ParseTokens(text string) ([]Token, error) {
 func parseToken(line string) (t Token, err error) {
 	fields := strings.Fields(line)
 	if len(fields) != 3 || !strings.HasPrefix(fields[2], hashPrefix) {
-		return t, ErrInvalidToken
+		return t, errInvalidToken
 	}
 	hash, err := hex.DecodeString(strings.TrimPrefix(fields[2], hashPrefix))
 	if err != nil || len(hash) != sha256.Size {
-		return t, ErrInvalidToken
+		return t, errInvalidToken
 	}
 	g, err := ParseGrant(fields[1])
 	return newToken(fields[0], g, [sha256.Size]byte(hash)), err

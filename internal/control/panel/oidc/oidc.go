@@ -52,8 +52,8 @@ type Config struct {
 	Client *http.Client // default: one with a timeout of 10 s
 }
 
-// ErrRefused is wrapped by the errors about sign-ins that the provider has not confirmed.
-var ErrRefused = message.DeclareError("sign-in.refused.v2", "sign-in refused")
+// errRefused is wrapped by the errors about sign-ins that the provider has not confirmed.
+var errRefused = message.DeclareError("sign-in.refused.v2", "sign-in refused")
 
 // Provider implements [login.Provider]. Create one with [New].
 type Provider struct {
@@ -128,10 +128,10 @@ func (p *Provider) Begin(ctx context.Context) (address, state string, err error)
 func (p *Provider) End(ctx context.Context, query url.Values, state string) (name string, role auth.Role, err error) {
 	secrets := strings.Fields(state)
 	if len(secrets) != 3 || subtle.ConstantTimeCompare([]byte(secrets[0]), []byte(query.Get("state"))) != 1 {
-		return "", auth.NoRole, textExpired.NewError(ErrRefused)
+		return "", auth.NoRole, textExpired.NewError(errRefused)
 	}
 	if said := query.Get("error"); said != "" {
-		return "", auth.NoRole, textRefusedBy.NewError(ErrRefused, p.cfg.Name, strings.TrimSpace(said+" "+query.Get("error_description")))
+		return "", auth.NoRole, textRefusedBy.NewError(errRefused, p.cfg.Name, strings.TrimSpace(said+" "+query.Get("error_description")))
 	}
 	from, err := p.discover(ctx)
 	if err != nil {
@@ -140,24 +140,24 @@ func (p *Provider) End(ctx context.Context, query url.Values, state string) (nam
 	ctx = oidc.ClientContext(ctx, p.cfg.Client)
 	token, err := p.oauthConfig(from).Exchange(ctx, query.Get("code"), oauth2.VerifierOption(secrets[2]))
 	if err != nil {
-		return "", auth.NoRole, message.Because.NewError(ErrRefused, err)
+		return "", auth.NoRole, message.Because.NewError(errRefused, err)
 	}
 	text, _ := token.Extra("id_token").(string)
 	proof, err := from.Verifier(&oidc.Config{ClientID: p.cfg.ClientID}).Verify(ctx, text)
 	if err != nil {
-		return "", auth.NoRole, message.Because.NewError(ErrRefused, err)
+		return "", auth.NoRole, message.Because.NewError(errRefused, err)
 	}
 	if subtle.ConstantTimeCompare([]byte(proof.Nonce), []byte(secrets[1])) != 1 {
-		return "", auth.NoRole, textOtherToken.NewError(ErrRefused)
+		return "", auth.NoRole, textOtherToken.NewError(errRefused)
 	}
 	var claims map[string]any
 	if err := proof.Claims(&claims); err != nil {
-		return "", auth.NoRole, message.Because.NewError(ErrRefused, err)
+		return "", auth.NoRole, message.Because.NewError(errRefused, err)
 	}
 	if verifiedEmail(claims) == "" || claims[p.cfg.Claim] == nil {
 		more, err := fetchUserInfo(ctx, from, token, proof.Subject)
 		if role, _ := p.rightsFromClaims(claims); err != nil && role == auth.NoRole {
-			return "", auth.NoRole, textNoClaims.NewError(ErrRefused, p.cfg.Name, err)
+			return "", auth.NoRole, textNoClaims.NewError(errRefused, p.cfg.Name, err)
 		}
 		maps.Copy(more, claims) // the token is signed, so it wins
 		claims = more

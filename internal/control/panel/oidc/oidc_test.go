@@ -328,7 +328,7 @@ func TestNewValidatesConfig(t *testing.T) {
 		}
 	}
 	p, _ := New(good)
-	if _, _, err := p.End(t.Context(), url.Values{"state": {"a"}, "error": {"denied"}}, "a b c"); !errors.Is(err, ErrRefused) || !strings.Contains(err.Error(), "denied") {
+	if _, _, err := p.End(t.Context(), url.Values{"state": {"a"}, "error": {"denied"}}, "a b c"); !errors.Is(err, errRefused) || !strings.Contains(err.Error(), "denied") {
 		t.Errorf("got %v", err)
 	}
 }

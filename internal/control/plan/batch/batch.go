@@ -4,7 +4,7 @@ import "slices"
 
 // Rule has the limits for the restart of a service's processes.
 type Rule struct {
-	Sizes Sizes `yaml:"sizes,omitempty" json:"sizes,omitempty"` // empty: [Doubling]
+	Sizes Sizes `yaml:"sizes,omitempty" json:"sizes,omitempty"` // empty: [doubling]
 	// Alive is the number of processes of a service that must stay at any time.
 	Alive Size `yaml:"alive,omitempty" json:"alive"`
 }
@@ -64,7 +64,7 @@ type Answer struct {
 func (r Rule) nextBatchSize(done, all int) int {
 	sizes := r.Sizes
 	if len(sizes) == 0 {
-		sizes = Doubling()
+		sizes = doubling()
 	}
 	return min(sizes.nextBatchSize(done, all), all-r.Alive.Of(all))
 }

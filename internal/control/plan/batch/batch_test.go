@@ -62,7 +62,7 @@ func TestRuleIsReadFromYAML(t *testing.T) {
 	if text, err := json.Marshal(r); err != nil || string(text) != `{"sizes":["1","5","25%"],"alive":"50%"}` {
 		t.Errorf("got %s, %v", text, err)
 	}
-	if err := yaml.Unmarshal([]byte("{sizes: doubling}"), &r); err != nil || !slices.Equal(r.Sizes, Doubling()) {
+	if err := yaml.Unmarshal([]byte("{sizes: doubling}"), &r); err != nil || !slices.Equal(r.Sizes, doubling()) {
 		t.Errorf("got %v, %v", r, err)
 	}
 	if err := yaml.Unmarshal([]byte("{sizes: fast}"), &r); err == nil || !strings.Contains(err.Error(), `"fast" is not a number of processes`) {

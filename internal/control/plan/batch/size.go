@@ -52,8 +52,8 @@ func (s *Size) UnmarshalText(text []byte) error {
 // Sizes has the sizes of the batches, in order. The last size applies to all further batches.
 type Sizes []Size
 
-// Doubling returns the default sizes: each batch has twice the size of the previous one.
-func Doubling() Sizes {
+// doubling returns the default sizes: each batch has twice the size of the previous one.
+func doubling() Sizes {
 	var all Sizes
 	for n := 1; n <= maxSize; n *= 2 {
 		all = append(all, Size{N: n})
@@ -66,7 +66,7 @@ const doublingKeyword = "doubling"
 // ParseSizes parses the word doubling, or a list of sizes such as 1,5,25%.
 func ParseSizes(text string) (Sizes, error) {
 	if strings.EqualFold(strings.TrimSpace(text), doublingKeyword) {
-		return Doubling(), nil
+		return doubling(), nil
 	}
 	var all Sizes
 	for _, part := range value.List(text) {

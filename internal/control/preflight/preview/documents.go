@@ -19,10 +19,10 @@ type Document struct {
 	Silent bool
 }
 
-// Documents returns the documents that a release publishes, in order. It omits publishes that
+// documents returns the documents that a release publishes, in order. It omits publishes that
 // repeat a document only to make processes report. ch is the channel before the release and is
 // treated as idle. If a rule forbids a step, Documents returns the error of that rule.
-func Documents(ch *sdk.Channel, p *plan.Plan) ([]Document, error) {
+func documents(ch *sdk.Channel, p *plan.Plan) ([]Document, error) {
 	d := &documentBuilder{current: ch.Clone()}
 	d.current.State, d.current.Share, d.current.Stage = sdk.Idle, sdk.Both(1), sdk.Both(sdk.Full)
 	for i, step := range p.Steps() {

@@ -29,7 +29,7 @@ func previewTimeline(p plan.Plan, e Estate) *timeline.Timeline {
 // addSteps sums up the documents and the timeline for each step of the plan. ch has the rules before the first document.
 func (f *Forecast) addSteps(p *plan.Plan, ch *sdk.Channel, docs []Document) {
 	for _, step := range p.Steps() {
-		f.Steps = append(f.Steps, Foreseen{Step: step, WaitsFor: WaitsFor(p, step)})
+		f.Steps = append(f.Steps, Foreseen{Step: step, WaitsFor: waitsFor(p, step)})
 	}
 	for _, doc := range docs {
 		f.Steps[doc.At].Documents++

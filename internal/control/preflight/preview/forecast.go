@@ -63,7 +63,7 @@ func Look(p *plan.Plan, e Estate) (*Forecast, error) {
 	if ch == nil {
 		ch = newIdleChannel(p, []string{"service"})
 	}
-	docs, err := Documents(ch, p)
+	docs, err := documents(ch, p)
 	if err != nil {
 		return nil, err
 	}
@@ -93,8 +93,8 @@ func drainCheckInterval(p *plan.Plan) time.Duration {
 	return cmp.Or(p.Waits.ClientTimeout, store.DefaultClientTimeout) + time.Second
 }
 
-// WaitsFor describes the condition for the end of a step, without hold time and gates.
-func WaitsFor(p *plan.Plan, s plan.Step) message.Message {
+// waitsFor describes the condition for the end of a step, without hold time and gates.
+func waitsFor(p *plan.Plan, s plan.Step) message.Message {
 	switch s.Kind {
 	case plan.Close:
 		parts := []message.Message{textUntilConverged.New(), textUntilNoRequestsInFlight.New(drainCheckInterval(p))}

@@ -51,7 +51,7 @@ func newCheckoutChannel(key string) *sdk.Channel {
 
 // Documents returns the documents that a release publishes. Each may follow the previous one.
 func TestDocumentsListsEveryPublishOfRelease(t *testing.T) {
-	docs, err := Documents(newCheckoutChannel(""), mustParsePlan(t, shopPlan))
+	docs, err := documents(newCheckoutChannel(""), mustParsePlan(t, shopPlan))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -131,7 +131,7 @@ func TestForecastEstimatesDurationsAndWaits(t *testing.T) {
 	if f, err := lookAt(slow, e); err != nil || f.Likely != timeline.Preview(slow, timeline.Input{}).Left {
 		t.Errorf("with a jitter of its own: likely %s, %v", f.Likely, err)
 	}
-	docs, err := Documents(e.Channel(), slow)
+	docs, err := documents(e.Channel(), slow)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -73,7 +73,7 @@ const requestsPerContextCheck = 1024
 // and that callers see all registered ones. The result depends only on the arguments. When ctx ends, it
 // returns the error of ctx.
 func Simulate(ctx context.Context, ch *sdk.Channel, p *plan.Plan, traffic []Request, in Setting) (*Outcome, error) {
-	docs, err := Documents(ch, p)
+	docs, err := documents(ch, p)
 	if err != nil {
 		return nil, err
 	}

@@ -1,6 +1,6 @@
 // Package checks turns a snapshot into an input for the release. It does no I/O and reads no clock.
 //
-// A check is a function with the signature of [Check] and a line in the list all. The runner calls the checks with
+// A check is a function with the signature of [check] and a line in the list all. The runner calls the checks with
 // each snapshot. At the first input it cancels its operation, and stores the input with its reason.
 package checks
 
@@ -24,7 +24,7 @@ import (
 )
 
 // all lists the checks in their order.
-var all = []Check{
+var all = []check{
 	releaseChanged,
 	configEdited,
 	health,
@@ -33,8 +33,8 @@ var all = []Check{
 	processesFaulty,
 }
 
-// Check returns the input that a snapshot calls for, or the zero Result. It changes nothing but the memory.
-type Check func(s *Snapshot, m *Memory) Result
+// check returns the input that a snapshot calls for, or the zero Result. It changes nothing but the memory.
+type check func(s *Snapshot, m *Memory) Result
 
 // Result is the decision of a check.
 type Result struct {

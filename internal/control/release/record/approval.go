@@ -11,7 +11,7 @@ import (
 // and those that the plan adds. inherited, if not nil, replaces them.
 func (r *Record) Approve(ch *sdk.Channel, inherited []string) {
 	switch {
-	case !r.HasScript():
+	case !r.hasScript():
 	case inherited != nil:
 		r.train.Approved = inherited
 	default:
@@ -19,8 +19,8 @@ func (r *Record) Approve(ch *sdk.Channel, inherited []string) {
 	}
 }
 
-// HasScript reports whether the plan deploys with a command or a URL.
-func (r *Record) HasScript() bool { return r.plan.Deploy.Command != "" || r.plan.Deploy.URL != "" }
+// hasScript reports whether the plan deploys with a command or a URL.
+func (r *Record) hasScript() bool { return r.plan.Deploy.Command != "" || r.plan.Deploy.URL != "" }
 
 // ApprovedServices returns the services of [Record.Approve]. For a record of an earlier version, it returns those that
 // the release has seen.
@@ -34,7 +34,7 @@ func (r *Record) ApprovedServices() []string {
 // Unapproved returns those of the services that no author of the plan has approved for its deploy.command or
 // deploy.url; see release.WithApprovalOf. It returns nil if the plan has neither field. The record may be nil.
 func (r *Record) Unapproved(services []string) []string {
-	if r == nil || !r.HasScript() {
+	if r == nil || !r.hasScript() {
 		return nil
 	}
 	approved := r.ApprovedServices()

@@ -33,7 +33,7 @@ func (r *Record) withEvent(c Change) Change {
 		c.Event = StepEvent(r.Step())
 		c.Event.Cause = given.Cause
 	}
-	c.Why = StorableReason(c.Why)
+	c.Why = storableReason(c.Why)
 	if c.Why.String() != c.Event.Sentence() {
 		c.Event.Reason = message.Message{}
 	}

@@ -87,7 +87,7 @@ func (r *Record) AddDrains(certificates []*store.Certificate) {
 // in other states, and if there is no sign of such work.
 func (r *Record) RemainingWorkText() string {
 	var parts []string
-	if r.HasUnstoppedCode() {
+	if r.hasUnstoppedCode() {
 		parts = append(parts, "not all new code was stopped: "+r.Facts.Unstopped)
 	}
 	if text := r.describeWorkWithoutSDK(); text != "" {
@@ -96,8 +96,8 @@ func (r *Record) RemainingWorkText() string {
 	return strings.Join(parts, "; ")
 }
 
-// HasUnstoppedCode reports whether an abort or a way back has ended while processes still worked with the new code.
-func (r *Record) HasUnstoppedCode() bool {
+// hasUnstoppedCode reports whether an abort or a way back has ended while processes still worked with the new code.
+func (r *Record) hasUnstoppedCode() bool {
 	return r.Facts.Unstopped != "" && (r.State.Status == Aborted || r.State.Status == GivenUp)
 }
 

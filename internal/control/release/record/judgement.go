@@ -68,7 +68,7 @@ func (r *Record) Trial(ch *sdk.Channel, reports []sdk.Report, now time.Time) (ve
 	t.Bystanders = r.Watch().Relations.Update(ch, t.Unchanged, reports).Bystanders
 	if r.TriesSecondColor() {
 		t.New = r.First().Other()
-		t.Settings = SettingsForSecondColor(t.Settings)
+		t.Settings = settingsForSecondColor(t.Settings)
 		return t, true
 	}
 	step := r.Step()

@@ -106,7 +106,7 @@ func (m *Machine) transition(s State, in Input, c Conditions) (State, error) {
 		return nextInQuestion(s, in, refuse)
 	case s.Over():
 		// At may be beyond the last step. All that follows may read the step.
-		return refuse(textHasStatus, s.StatusMessage())
+		return refuse(textHasStatus, s.statusMessage())
 	case in == Abandon:
 		return State{Status: GivenUp, At: len(m.steps), IsAbandoned: true}, nil
 	case s.IsRollback() && slices.Contains([]Input{Abort, GateBad, GiveUp}, in):

@@ -21,8 +21,8 @@ func TruncateReason(why string) string {
 	return strings.ToValidUTF8(why[:MaxReasonSize], "") + " …"
 }
 
-// StorableReason is like [TruncateReason] for a message. A reason keeps its codes unless it has a secret, or is very long.
-func StorableReason(why message.Message) message.Message {
+// storableReason is like [TruncateReason] for a message. A reason keeps its codes unless it has a secret, or is very long.
+func storableReason(why message.Message) message.Message {
 	why = why.Whole().Redact(secret.Hide)
 	if len(why.String()) > maxWholeReasonSize {
 		return why.Redact(TruncateReason)

@@ -229,7 +229,7 @@ func (r *Record) After(c Change, ch *sdk.Channel, now time.Time) (*Record, error
 	}
 	c = r.withEvent(c)
 	c.Skipped = changed.skippedSafetySteps(in).Coded()
-	c.Health = StorableReason(c.Health)
+	c.Health = storableReason(c.Health)
 	leavesStep := next.At != r.State.At || next.route() != r.State.route()
 	if leavesStep || in == Rollback || next.Status == Aborting {
 		changed.Overrides = nil

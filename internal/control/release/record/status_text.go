@@ -28,8 +28,8 @@ func (s Status) Message() message.Message {
 	return message.Text(string(s))
 }
 
-// StatusMessage returns the status in words for an operator. It tells a rollback from a release.
-func (s State) StatusMessage() message.Message {
+// statusMessage returns the status in words for an operator. It tells a rollback from a release.
+func (s State) statusMessage() message.Message {
 	switch {
 	case s.IsAbandoned:
 		return textStatusAbandoned.New()
@@ -42,4 +42,4 @@ func (s State) StatusMessage() message.Message {
 }
 
 // StatusText returns the status in English words for an operator. It tells a rollback from a release.
-func (s State) StatusText() string { return s.StatusMessage().String() }
+func (s State) StatusText() string { return s.statusMessage().String() }

@@ -43,7 +43,7 @@ func (r *Record) restoreCodes() {
 	add := func(m message.Message) {
 		stored[m.String()] = m
 		if len(m.String()) > MaxReasonSize {
-			short := StorableReason(m)
+			short := storableReason(m)
 			stored[short.String()] = short
 		}
 	}

@@ -74,14 +74,14 @@ func (r *Record) ComparingGates() (gates []plan.Gate) {
 	}
 	if r.TriesSecondColor() {
 		g := *r.HealthGate()
-		g.Health = SettingsForSecondColor(g.Health)
+		g.Health = settingsForSecondColor(g.Health)
 		gates = append(gates, g)
 	}
 	return slices.DeleteFunc(gates, func(g plan.Gate) bool { return r.IsOverridden(g.Name) })
 }
 
-// SettingsForSecondColor tolerates more slowness. The code has passed, and the hosts may always have been slower.
-func SettingsForSecondColor(h *plan.Health) *plan.Health {
+// settingsForSecondColor tolerates more slowness. The code has passed, and the hosts may always have been slower.
+func settingsForSecondColor(h *plan.Health) *plan.Health {
 	loose := *h
 	loose.Tolerance = baseline.Loosen(h.ToleranceOf(""))
 	loose.Services = map[string]plan.Tolerance{}

@@ -22,7 +22,7 @@ type Withdrawal struct {
 // its certificate if it is out. Processes of the colour that are gone block nothing.
 func CheckWithdrawal(r *fleet.Roster, doc fleet.Document, color sdk.Color, need func(string, sdk.Color) int) Withdrawal {
 	w := CheckWithdrawalConverged(r, doc, color, need)
-	own := ReportsOfColor(r, doc.Channel, color)
+	own := reportsOfColor(r, doc.Channel, color)
 	isIdle, busy := map[string]bool{}, []fleet.Blocker(nil)
 	isServing := fleet.IsColorServing(doc.Channel, color)
 	for _, rep := range own {
@@ -83,8 +83,8 @@ func isStillListed(reason string) bool {
 	return ok
 }
 
-// ReportsOfColor returns the current reports of the channel's processes of a colour.
-func ReportsOfColor(r *fleet.Roster, ch *sdk.Channel, color sdk.Color) (reports []*sdk.Report) {
+// reportsOfColor returns the current reports of the channel's processes of a colour.
+func reportsOfColor(r *fleet.Roster, ch *sdk.Channel, color sdk.Color) (reports []*sdk.Report) {
 	present, _ := r.PresentAndMissing()
 	for _, m := range present {
 		if fleet.MatchColor(ch, color)(m.Report.Identity) {
@@ -97,7 +97,7 @@ func ReportsOfColor(r *fleet.Roster, ch *sdk.Channel, color sdk.Color) (reports 
 // StartedWorkBlockers returns the processes of the colour that have started work since the counters were
 // read. Unlike in [NewWorkBlockers], a restart alone is no blocker.
 func StartedWorkBlockers(r *fleet.Roster, ch *sdk.Channel, color sdk.Color, before map[string]StartCounts) (blockers []fleet.Blocker) {
-	for _, rep := range ReportsOfColor(r, ch, color) {
+	for _, rep := range reportsOfColor(r, ch, color) {
 		if text := readStartCounts(rep, ch.Name, color).describeIncrease(before[rep.Identity.Boot], color); !text.IsZero() {
 			blockers = append(blockers, fleet.NewBlocker(rep.Identity, KindStarted, msgSinceLastCheck.New(text)))
 		}
@@ -113,7 +113,7 @@ func UnknownWorkBlockers(r *fleet.Roster, doc fleet.Document, color sdk.Color) (
 			blockers = append(blockers, fleet.NewBlocker(id, fleet.KindMissing))
 		}
 	}
-	for _, rep := range ReportsOfColor(r, doc.Channel, color) {
+	for _, rep := range reportsOfColor(r, doc.Channel, color) {
 		if b, _ := fleet.CheckConverged(doc, rep); b.Kind == fleet.KindBehind {
 			blockers = append(blockers, b)
 		}
@@ -127,7 +127,7 @@ func RunningJobBlockers(r *fleet.Roster, ch *sdk.Channel, color sdk.Color) []fle
 }
 
 func jobBlockers(r *fleet.Roster, ch *sdk.Channel, color sdk.Color, isSelected func(sdk.Work) bool) (blockers []fleet.Blocker) {
-	for _, rep := range ReportsOfColor(r, ch, color) {
+	for _, rep := range reportsOfColor(r, ch, color) {
 		c, _ := rep.Of(ch.Name)
 		for _, w := range c.Work {
 			if isSelected(w) {
