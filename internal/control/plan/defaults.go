@@ -37,6 +37,7 @@ func (w writtenRamp) gaps() rampGaps {
 // fillOmitted gives the fields that the plan has left out their defaults. With stages, the ramp keeps its gaps
 // until a stage is selected, because each stage may have its own gates and caps.
 func (p *Plan) fillOmitted(w writtenFields) {
+	p.Release = cmp.Or(p.Release, p.deriveName())
 	p.First = cmp.Or(p.First, sdk.Blue)
 	p.Jobs.Ramp = p.Jobs.Ramp || w.Jobs.Ramp == nil
 	p.Messages.Ramp = p.Messages.Ramp || w.Messages.Ramp == nil

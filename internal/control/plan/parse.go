@@ -14,17 +14,20 @@ const DefaultDeployTimeout = 15 * time.Minute
 
 // Parse reads a plan. Each problem is an [sdk.FieldError] with line and field; several problems are
 // joined. If the plan has stages, use [Plan.At] to get a plan that has steps.
-func Parse(text string) (*Plan, error) {
-	p, err := readGiven(text)
+func Parse(text string) (*Plan, error) { return parseEdited(text, nil) }
+
+func parseEdited(text string, edit func(*Plan)) (*Plan, error) {
+	p, err := readEdited(text, edit)
 	if err == nil && len(p.Stages) == 0 {
 		p.applyDefaults()
 	}
 	return p, err
 }
 
-// readGiven reads a plan that a user has written, with the defaults for the fields that it leaves out.
-func readGiven(text string) (*Plan, error) {
-	p := &Plan{givenText: text}
+// readEdited reads a plan that a user has written, with the defaults for the fields that it leaves out. It calls edit
+// before it sets the defaults and validates the plan; edit may be nil.
+func readEdited(text string, edit func(*Plan)) (*Plan, error) {
+	p := &Plan{givenText: text, edit: edit}
 	if err := sdk.ReadStrict(text, (*givenPlan)(p)); err != nil {
 		return nil, message.AboutPlan.NewError(err)
 	}
@@ -41,7 +44,10 @@ func (g *givenPlan) Validate() error {
 	if err := yaml.Unmarshal([]byte(p.givenText), &written); err != nil {
 		return err
 	}
-	p.givenText = ""
+	if p.edit != nil {
+		p.edit(p)
+	}
+	p.givenText, p.edit = "", nil
 	p.fillOmitted(written)
 	return p.Validate()
 }

@@ -11,7 +11,7 @@ import (
 type Plan struct {
 	APIVersion string `yaml:"apiVersion" json:"apiVersion"`
 	Channel    string `yaml:"channel" json:"channel" input:"name"`
-	// Release is the name of the release. Each release of a channel needs a different name.
+	// Release is the name of the release. The default follows from deploy.versions.
 	Release string `yaml:"release" json:"release" input:"name"`
 	Note    string `yaml:"note,omitempty" json:"note,omitempty"`
 	// First is the colour that gets the new code first; the default is blue.
@@ -67,7 +67,9 @@ type Plan struct {
 	Stage string `yaml:"-" json:"stage,omitempty"`
 
 	migratesByDefault bool
-	givenText         string // only while the plan is parsed
+	// These are set only while the plan is parsed.
+	givenText string
+	edit      func(*Plan)
 }
 
 // Ramp is a series of shares.

@@ -49,7 +49,7 @@ func ParseStored(text, stage string, s Supplement) (*Plan, error) {
 // WriteDefaults returns the text of a plan with the defaults of one stage written out. [ParseStored] and version 0.9.0
 // read it as [ParseStage] reads the given text, apart from its [Supplement].
 func WriteDefaults(text, stage string) (string, error) {
-	whole, err := readGiven(text)
+	whole, err := readEdited(text, nil)
 	if err != nil {
 		return "", err
 	}
@@ -75,6 +75,9 @@ func WriteDefaults(text, stage string) (string, error) {
 	steps := &yaml.Node{Kind: yaml.SequenceNode, Style: yaml.FlowStyle}
 	for _, share := range p.Ramp.Steps {
 		steps.Content = append(steps.Content, scalar(share))
+	}
+	if name := fieldOf(root, "release"); name.Value != p.Release {
+		*name = *quoted(p.Release)
 	}
 	*fieldOf(root, "first") = *scalar(p.First)
 	*fieldOf(own, "ramp", "startRate") = *scalar(p.Ramp.StartRate)

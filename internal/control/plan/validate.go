@@ -35,7 +35,8 @@ func (p *Plan) Validate() error {
 	var v validationErrors
 	v.require(p.APIVersion == sdk.APIVersion, "apiVersion", textWrongAPIVersion, p.APIVersion, sdk.APIVersion)
 	v.require(p.Channel != "", "channel", textMissing)
-	v.require(releaseNamePattern.MatchString(p.Release), "release", textBadName, p.Release, releaseNamePattern)
+	v.require(p.Release != "", "release", textNeedsNameOrVersions)
+	v.require(p.Release == "" || releaseNamePattern.MatchString(p.Release), "release", textBadName, p.Release, releaseNamePattern)
 	v.require(p.First == sdk.Blue || p.First == sdk.Green, "first", textWantColor)
 	for name, n := range p.Replicas {
 		v.require(n >= 0 && replicaKeyPattern.MatchString(name), "replicas."+name, textBadReplicas)
