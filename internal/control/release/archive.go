@@ -14,6 +14,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/internal/control/plan"
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
+	"github.com/bluegreen-go/bluegreen/internal/control/store/documents"
 	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -54,6 +55,18 @@ func (l archiveList) withRelease(s record.Summary) archiveList {
 	return l
 }
 
+// render returns the text of the document. It drops the details of the oldest releases until the text fits the size
+// limit, because a full list would stop the next release. The records still have those details.
+func (l archiveList) render() (string, error) {
+	for oldest := 0; ; oldest++ {
+		text, err := sdk.Render(l)
+		if isLarge := len(text) > documents.MaxStoredBytes || errors.Is(err, sdk.ErrTooLarge); !isLarge || oldest == len(l.Releases) {
+			return text, err
+		}
+		l.Releases[oldest].Details = record.Details{}
+	}
+}
+
 func archiveSlotDataID(channel string, slot int) string {
 	return catalog.Archive + channel + ":" + strconv.Itoa(slot)
 }
@@ -64,7 +77,8 @@ func parseArchiveList(channel, text string) (archiveList, error) {
 		return l, message.AboutDocument.NewError(catalog.Archive+channel, err)
 	}
 	for i := range l.Releases {
-		if e := &l.Releases[i]; !e.WhyCodes.IsZero() {
+		e := &l.Releases[i]
+		if e.Channel = channel; !e.WhyCodes.IsZero() {
 			e.Why = e.WhyCodes.Abridge(e.Why.String())
 		}
 	}
@@ -113,7 +127,7 @@ func (r *Runner) addToArchive(ctx context.Context, last *record.Record) error {
 			if err := r.store.Edit(ctx, archiveSlotDataID(last.Channel, entry.Slot), func(string) (string, error) { return rendered, nil }); err != nil {
 				return "", err
 			}
-			return sdk.Render(list)
+			return list.render()
 		})
 	}
 	if err != nil {
@@ -138,20 +152,16 @@ func (r *Runner) loadReleases(ctx context.Context, channel string) (last *record
 	return last, earlier, err
 }
 
-// Releases returns the last 50 releases of a channel, newest first.
-func (r *Runner) Releases(ctx context.Context, channel string) ([]record.Summary, error) {
-	last, earlier, err := r.loadReleases(ctx, channel)
+// loadArchived returns the record of an entry. It returns nil if the record is damaged, or if a newer one has its slot.
+func (r *Runner) loadArchived(ctx context.Context, e archiveEntry) (*record.Record, error) {
+	text, err := r.store.Load(ctx, archiveSlotDataID(e.Channel, e.Slot))
 	if err != nil {
-		return nil, err
+		return nil, textInNamedRelease.NewError(e.Release, e.Channel, err)
 	}
-	var all []record.Summary
-	if last != nil {
-		all = append(all, last.Summary())
+	if rec, err := record.Parse(e.Channel, text); err == nil && e.IsSameRelease(rec.Summary()) {
+		return rec, nil
 	}
-	for _, e := range earlier {
-		all = append(all, e.Summary)
-	}
-	return all, nil
+	return nil, nil
 }
 
 // Find returns the newest release with the name among [Runner.Releases]. The name "" stands for the

@@ -3,6 +3,7 @@ package release
 import (
 	"errors"
 	"fmt"
+	"reflect"
 	"testing"
 
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
@@ -49,7 +50,7 @@ func TestChannelKeepsFiftyReleases(t *testing.T) {
 		}
 		for i, s := range all {
 			rec, err := w.newRunner().Find(t.Context(), "checkout", fmt.Sprint("r", n-i))
-			if err != nil || rec.Summary() != s || s.Why.String() != fmt.Sprint("reason ", n-i) {
+			if err != nil || !reflect.DeepEqual(rec.Summary(), s) || s.Why.String() != fmt.Sprint("reason ", n-i) {
 				t.Errorf("release %d: got %v, %+v", n-i, err, s)
 			}
 		}

@@ -24,12 +24,11 @@ func (r *Runner) EarlierAttempts(ctx context.Context, rec *record.Record) ([]*re
 		if followsAttempt = isRepeated || followsAttempt && e.Result == record.ResultReplaced; !followsAttempt {
 			continue
 		}
-		text, err := r.store.Load(ctx, archiveSlotDataID(rec.Channel, e.Slot))
+		attempt, err := r.loadArchived(ctx, e)
 		if err != nil {
-			return nil, textInNamedRelease.NewError(e.Release, rec.Channel, err)
+			return nil, err
 		}
-		// A damaged record, or a newer one in its slot, must not keep the report from being written.
-		if attempt, err := record.Parse(rec.Channel, text); err == nil && e.IsSameRelease(attempt.Summary()) {
+		if attempt != nil { // a damaged record must not keep the report from being written
 			attempts, names = append(attempts, attempt), append(names, e.Release)
 		}
 	}

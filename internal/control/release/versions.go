@@ -92,8 +92,7 @@ func (r *Runner) describeDoubtsAboutRollback(ctx context.Context, rec *record.Re
 func (r *Runner) loadArchivedRecords(ctx context.Context, channel string) (records []*record.Record) {
 	_, earlier, _ := r.loadReleases(ctx, channel)
 	for _, e := range slices.Backward(earlier[:min(len(earlier), maxComparedReleases)]) {
-		text, _ := r.store.Load(ctx, archiveSlotDataID(channel, e.Slot)) // an empty text is no record
-		if rec, err := record.Parse(channel, text); err == nil {
+		if rec, _ := r.loadArchived(ctx, e); rec != nil {
 			records = append(records, rec)
 		}
 	}

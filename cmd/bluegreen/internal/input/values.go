@@ -3,6 +3,7 @@
 package input
 
 import (
+	"regexp"
 	"strings"
 	"time"
 
@@ -46,4 +47,26 @@ func parseAttributes(items []string) (sdk.Attributes, error) {
 		values[name] = value
 	}
 	return func(name string) (string, bool) { return attributes.Get(values, name) }, nil
+}
+
+var zoneSuffix = regexp.MustCompile(`:\d\d(\.\d+)? ?(Z|UTC|[+-]\d\d:?\d\d)$`)
+
+// ParseTimeFlag stores the time of a flag, unless the flag is empty. It accepts a duration before now, a time with its
+// zone, or a date, which begins in the zone of now.
+func ParseTimeFlag(name, text string, now time.Time, into *time.Time) (err error) {
+	if text == "" {
+		return nil
+	}
+	if ago, err := value.Duration(text); err == nil {
+		*into = now.Add(-ago.Abs())
+		return nil
+	}
+	if *into, err = time.ParseInLocation(time.DateOnly, text, now.Location()); err == nil {
+		return nil
+	}
+	// A time without a zone is refused: the reader of local times would not expect UTC.
+	if *into, err = value.Time(text); err != nil || !zoneSuffix.MatchString(text) {
+		return exit.Usagef("--%s: got %q, want a time such as 2026-11-21T14:30:00+08:00, a date, or a duration such as 2h or 7d", name, text)
+	}
+	return nil
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"regexp"
 	"strconv"
 	"time"
 
@@ -12,6 +11,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/connect"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/exit"
+	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/input"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/migration"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/printer"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/session"
@@ -19,7 +19,6 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/release"
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
-	"github.com/bluegreen-go/bluegreen/internal/input/value"
 	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/rocketmq/handover"
 )
@@ -86,28 +85,10 @@ func (a *replayArgs) readSpan(ctx context.Context, s *store.Store, now time.Time
 			span.Until = rec.Summary().Ended
 		}
 	}
-	if err = cmp.Or(parseTimeFlag("since", a.since, now, &span.Since), parseTimeFlag("until", a.until, now, &span.Until)); err == nil && !span.Since.Before(span.Until) {
+	if err = cmp.Or(input.ParseTimeFlag("since", a.since, now, &span.Since), input.ParseTimeFlag("until", a.until, now, &span.Until)); err == nil && !span.Since.Before(span.Until) {
 		err = exit.Usagef("the span begins at %s and ends at %s; --since must be before --until", message.Stamp(span.Since), message.Stamp(span.Until))
 	}
 	return span, err
-}
-
-var zoneSuffix = regexp.MustCompile(`:\d\d(\.\d+)? ?(Z|UTC|[+-]\d\d:?\d\d)$`)
-
-// parseTimeFlag stores the time of a flag, unless the flag is empty.
-func parseTimeFlag(name, text string, now time.Time, into *time.Time) (err error) {
-	if text == "" {
-		return nil
-	}
-	if ago, err := time.ParseDuration(text); err == nil {
-		*into = now.Add(-ago.Abs())
-		return nil
-	}
-	// A time without a zone is refused: the reader of local times would not expect UTC.
-	if *into, err = value.Time(text); err != nil || !zoneSuffix.MatchString(text) {
-		return exit.Usagef("--%s: got %q, want a time such as 2026-11-21T14:30:00+08:00, or a duration such as 2h", name, text)
-	}
-	return nil
 }
 
 // replay prints the counts, and then delivers the messages if the operator has confirmed it.

@@ -1,11 +1,16 @@
 package observe
 
 import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/connect"
+	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/input"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/printer"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/session"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/usage"
@@ -17,44 +22,103 @@ import (
 )
 
 func newReleasesCommand(g *session.Globals) *cobra.Command {
-	client := g.NewClient()
-	return client.Bind(&cobra.Command{
-		Use: "releases CHANNEL", Short: "List the last 50 releases of a channel",
-		Example: "bluegreen releases checkout",
-		Args:    usage.ExactArgs("CHANNEL"),
+	client, sinceFlag := g.NewClient(), ""
+	cmd := &cobra.Command{
+		Use: "releases [CHANNEL]", Short: "List what was released, by whom, and with which result",
+		Long: `This command lists the releases of all channels, or of one, newest first. Each channel keeps its
+last 50. A row has the result, the author, the failed requests, and the changed services with
+their versions. The result names the operator that has stopped or replaced the release, if that
+is not its author. FAILED is an estimate, and counts the requests of users on both colours during
+the release. "bluegreen report" has the details of one release.`,
+		Example: "bluegreen releases --since 7d\nbluegreen releases checkout --since 2026-11-01 -o json",
+		Args:    usage.AtMostArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
+			var since time.Time
+			if err := input.ParseTimeFlag("since", sinceFlag, time.Now(), &since); err != nil {
+				return err
+			}
 			return client.WithStore(cmd.Context(), func(s *store.Store, _ *connect.Connection) error {
-				all, err := release.NewRunner(s).Releases(cmd.Context(), args[0])
-				if err == nil && len(all) == 0 {
-					_, err = s.Document(cmd.Context(), args[0])
-				}
-				if err != nil {
-					return err
-				}
-				return printReleases(g.Out, args[0], all)
+				return listReleases(cmd.Context(), g.Out, s, args, since)
 			})
 		},
-	}, session.ReadOnlyFlags)
+	}
+	cmd.Flags().StringVar(&sinceFlag, "since", "", "leave out the releases that ended earlier: a date, a time, or a duration before now, such as 7d")
+	return client.Bind(cmd, session.ReadOnlyFlags)
 }
 
-func printReleases(out *printer.Printer, channel string, all []record.Summary) error {
-	switch {
-	case out.IsStructured():
-		return out.Encode(append([]record.Summary{}, all...))
-	case len(all) == 0:
-		out.Printf("channel %s has had no release with a plan\n", channel)
-		return nil
+// listReleases prints the releases of the named channel, or of all if named is empty. It prints what it has read before
+// it returns the error of a channel.
+func listReleases(ctx context.Context, out *printer.Printer, s *store.Store, named []string, since time.Time) (err error) {
+	channels := named
+	if len(named) == 0 {
+		if channels, err = s.Channels(ctx); err != nil {
+			return err
+		}
 	}
-	rows := [][]string{{"RELEASE", "RESULT", "BEGAN", "TOOK", "BY", "WHY"}}
+	all, err := release.NewRunner(s).ReleasesSince(ctx, since, channels...)
+	if err == nil && len(all) == 0 && len(named) > 0 {
+		_, err = s.Document(ctx, named[0])
+	}
+	switch {
+	case err != nil && len(all) == 0:
+	case out.IsStructured():
+		return errors.Join(err, out.Encode(append([]record.Summary{}, all...)))
+	case len(all) == 0:
+		out.Printf("%s\n", describeNoRelease(named, since))
+	default:
+		printer.WriteTable(out.Stdout, releaseTable(all, len(named) == 0))
+	}
+	return err
+}
+
+func describeNoRelease(named []string, since time.Time) string {
+	text := "no channel has had a release with a plan"
+	if len(named) > 0 {
+		text = "channel " + named[0] + " has had no release with a plan"
+	}
+	if !since.IsZero() {
+		text += " since " + message.Stamp(since)
+	}
+	return text
+}
+
+func releaseTable(all []record.Summary, showsChannel bool) [][]string {
+	rows := [][]string{{"CHANNEL", "RELEASE", "RESULT", "BEGAN", "TOOK", "BY", "FAILED", "SERVICES", "WHY"}}
 	for _, s := range all {
-		duration := "-"
+		result, duration, failed := status.ResultText(s), "", ""
+		if s.EndedBy != "" && s.EndedBy != s.By {
+			result += " by " + s.EndedBy
+		}
 		if !s.Ended.IsZero() {
 			duration = s.Ended.Sub(s.Began).Round(time.Second).String()
 		}
-		rows = append(rows, []string{s.Release, status.ResultText(s), message.Stamp(s.Began), duration, printer.DashIfEmpty(status.OneLine(s.By)), status.OneLine(s.Why.String())})
+		if s.Requests > 0 {
+			failed = fmt.Sprintf("%d of %d", s.Failed, s.Requests)
+		}
+		row := []string{s.Channel, s.Release, result, message.Stamp(s.Began), duration, s.By, failed, describeServices(s.Services)}
+		for i, cell := range row {
+			row[i] = printer.DashIfEmpty(status.OneLine(cell))
+		}
+		rows = append(rows, append(row, status.OneLine(s.Why.String())))
 	}
-	printer.WriteTable(out.Stdout, rows)
-	return nil
+	for i := 0; i < len(rows) && !showsChannel; i++ {
+		rows[i] = rows[i][1:]
+	}
+	return rows
+}
+
+// maxListedServices is the number of services in a row. The report and the JSON have all.
+const maxListedServices = 10
+
+func describeServices(services []record.ReleasedService) string {
+	var texts []string
+	for _, s := range services[:min(len(services), maxListedServices)] {
+		texts = append(texts, s.String())
+	}
+	if more := len(services) - len(texts); more > 0 {
+		texts = append(texts, fmt.Sprintf("and %d more", more))
+	}
+	return strings.Join(texts, ", ")
 }
 
 func newReportCommand(g *session.Globals) *cobra.Command {

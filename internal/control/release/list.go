@@ -1,0 +1,70 @@
+package release
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
+)
+
+// maxConcurrentListReads limits the reads of a list of releases that are in flight.
+const maxConcurrentListReads = 8
+
+// Releases returns the last 50 releases of a channel, newest first.
+func (r *Runner) Releases(ctx context.Context, channel string) ([]record.Summary, error) {
+	return r.ReleasesSince(ctx, time.Time{}, channel)
+}
+
+// ReleasesSince returns the releases of channels that had not ended before a time, newest first. Each channel keeps its
+// last 50. If a channel cannot be read, ReleasesSince returns the releases of the others together with the error.
+func (r *Runner) ReleasesSince(ctx context.Context, since time.Time, channels ...string) ([]record.Summary, error) {
+	lists, errs := make([][]archiveEntry, len(channels)), make([]error, len(channels))
+	forEachConcurrently(len(channels), func(i int) {
+		var last *record.Record
+		if last, lists[i], errs[i] = r.loadReleases(ctx, channels[i]); last != nil {
+			lists[i] = slices.Insert(lists[i], 0, archiveEntry{Summary: last.Summary(), Slot: noSlot})
+		}
+	})
+	entries := slices.DeleteFunc(slices.Concat(lists...), func(e archiveEntry) bool { return !e.Ended.IsZero() && e.Ended.Before(since) })
+	if len(channels) > 1 { // one channel has the true order, whatever the clocks of its runners say
+		slices.SortStableFunc(entries, func(a, b archiveEntry) int { return b.Began.Compare(a.Began) })
+	}
+	r.addMissingDetails(ctx, entries)
+	var all []record.Summary
+	for _, e := range entries {
+		all = append(all, e.Summary)
+	}
+	return all, errors.Join(errs...)
+}
+
+// noSlot is the slot of the last release, which is not in the archive yet.
+const noSlot = -1
+
+// addMissingDetails reads the records of the first 50 entries without details. Version 0.9.0 stores none, and drops them
+// when it rewrites a list. An entry whose record cannot be read stays as it is.
+func (r *Runner) addMissingDetails(ctx context.Context, entries []archiveEntry) {
+	var lacking []*archiveEntry
+	for i := range entries {
+		if e := &entries[i]; e.Details.IsZero() && e.Slot != noSlot && len(lacking) < maxKeptReleases {
+			lacking = append(lacking, e)
+		}
+	}
+	forEachConcurrently(len(lacking), func(i int) {
+		if rec, _ := r.loadArchived(ctx, *lacking[i]); rec != nil {
+			lacking[i].Details = rec.Summary().Details
+		}
+	})
+}
+
+func forEachConcurrently(n int, f func(i int)) {
+	var calls errgroup.Group
+	calls.SetLimit(maxConcurrentListReads)
+	for i := range n {
+		calls.Go(func() error { f(i); return nil })
+	}
+	_ = calls.Wait() // no call fails
+}
