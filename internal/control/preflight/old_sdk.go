@@ -18,8 +18,7 @@ var (
 	remedyUpgradeSDK = message.Declare("remedy.upgrade-sdk", "first release the SDK %s there, with the command of that version")
 )
 
-// findOldSDKs finds the processes whose reports a release would misread. It only warns while the new code has a share,
-// because a refusal could then keep users from the old code.
+// findOldSDKs finds the processes whose reports a release would misread.
 func findOldSDKs(s *Snapshot, c *Channel) []Finding {
 	var services []string
 	var host string
@@ -36,8 +35,18 @@ func findOldSDKs(s *Snapshot, c *Channel) []Finding {
 	return []Finding{{
 		Text:     textOldSDK.New(strings.Join(slices.Compact(services), ", "), oldestSDK, host),
 		Remedy:   remedyUpgradeSDK.New(oldestSDK),
-		IsWaived: c.Release.Stable != sdk.Neutral && c.Share.Of(c.Release.Stable.Other()) > 0,
+		IsWaived: mayUndoAShift(s, c),
 	}}
+}
+
+// mayUndoAShift reports whether the step may take back an earlier shift of traffic, which no check must prevent. A drain,
+// the first shift of a plan, and the first traffic for new code certainly do not.
+func mayUndoAShift(s *Snapshot, c *Channel) bool {
+	if c.NewColor == sdk.Neutral || c.NewColor != c.Release.Stable && c.Share.Of(c.NewColor) == 0 {
+		return false
+	}
+	return s.MayHaveNewCode == nil || c.Share.Blue != c.Share.Green ||
+		slices.ContainsFunc(s.Reports, func(r sdk.Report) bool { return s.MayHaveNewCode(r.Identity) })
 }
 
 // reliesOn reports whether the release reads the reports of a process. A drained colour counts only when it is opened,

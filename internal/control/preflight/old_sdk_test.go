@@ -23,28 +23,37 @@ func reportOfVersion(service, version string) sdk.Report {
 }
 
 func TestOldSDKStopsAReleaseOnlyBeforeTrafficMoves(t *testing.T) {
-	drainBlue := func(s *Snapshot, c *Channel) { c.Stage.Blue, c.Share.Blue, c.Release.Stable = sdk.Out, 0, sdk.Green }
+	drainBlue := func(_ *Snapshot, c *Channel) { c.Stage.Blue, c.Share.Blue = sdk.Out, 0 }
+	shiftToGreen := func(greenShare int, isDeployed bool) func(*Snapshot, *Channel) {
+		return func(s *Snapshot, c *Channel) {
+			c.NewColor, c.Share.Green, s.MayHaveNewCode = sdk.Green, greenShare, func(sdk.Identity) bool { return isDeployed }
+		}
+	}
 	for name, tt := range map[string]struct {
 		service, version string
 		at               Moment
 		edit             func(*Snapshot, *Channel)
 		want             Effect
 	}{
-		"the present version":  {"order", "0.10.0", Drain, nil, None},
-		"0.9.0":                {"order", "0.9.0", Drain, nil, None},
-		"0.8.0 in a drain":     {"order", "0.8.0", Drain, nil, Refuse},
-		"0.8.0 in a share":     {"order", "0.8.0", Share, nil, Refuse},
-		"0.9.0 without counts": {"order", "0.9.0", Begin, func(s *Snapshot, _ *Channel) { s.Reports[0].Channels = nil }, None},
-		"0.2.0 without counts": {"order", "0.2.0", Begin, func(s *Snapshot, c *Channel) { s.Reports[0].Channels, c.State = nil, sdk.Idle }, Refuse},
-		"a caller":             {"gateway", "0.8.0", Drain, nil, Refuse},
-		"an unrelated service": {"mail", "0.8.0", Drain, func(_ *Snapshot, c *Channel) { c.Reporting = &sdk.Reporting{Unrelated: []string{"mail"}} }, None},
-		"a drained colour":     {"order", "0.8.0", Share, drainBlue, None},
-		"its opening":          {"order", "0.8.0", Open, func(s *Snapshot, c *Channel) { drainBlue(s, c); c.NewColor = sdk.Blue }, Refuse},
-		"new code has a share": {"order", "0.8.0", Share, func(_ *Snapshot, c *Channel) { c.Release.Stable = sdk.Green }, Warn},
-		"the way back":         {"order", "0.8.0", Drain, func(s *Snapshot, _ *Channel) { s.IsWayBack = true }, Warn},
-		"--force":              {"order", "0.8.0", Drain, func(s *Snapshot, _ *Channel) { s.Waivers = Forced }, Warn},
+		"the present version":          {"order", "0.10.0", Drain, nil, None},
+		"0.9.0":                        {"order", "0.9.0", Drain, nil, None},
+		"0.8.0 in a drain":             {"order", "0.8.0", Drain, nil, Refuse},
+		"0.9.0 without counts":         {"order", "0.9.0", Begin, func(s *Snapshot, _ *Channel) { s.Reports[0].Channels = nil }, None},
+		"0.2.0 without counts":         {"order", "0.2.0", Begin, func(s *Snapshot, c *Channel) { s.Reports[0].Channels, c.State = nil, sdk.Idle }, Refuse},
+		"a caller":                     {"gateway", "0.8.0", Drain, nil, Refuse},
+		"an unrelated service":         {"mail", "0.8.0", Drain, func(_ *Snapshot, c *Channel) { c.Reporting = &sdk.Reporting{Unrelated: []string{"mail"}} }, None},
+		"a drained colour":             {"order", "0.8.0", Share, drainBlue, None},
+		"its opening":                  {"order", "0.8.0", Open, func(s *Snapshot, c *Channel) { drainBlue(s, c); c.NewColor = sdk.Blue }, Refuse},
+		"the first shift of a plan":    {"order", "0.8.0", Share, shiftToGreen(1, false), Refuse},
+		"a later shift":                {"order", "0.8.0", Share, shiftToGreen(3, false), Warn},
+		"a shift from new code":        {"order", "0.8.0", Share, shiftToGreen(1, true), Warn},
+		"a shift from all to old code": {"order", "0.8.0", Share, shiftToGreen(0, true), Warn},
+		"a shift by hand":              {"order", "0.8.0", Share, func(_ *Snapshot, c *Channel) { c.NewColor = sdk.Green }, Warn},
+		"the way back":                 {"order", "0.8.0", Drain, func(s *Snapshot, _ *Channel) { s.IsWayBack = true }, Warn},
+		"--force":                      {"order", "0.8.0", Drain, func(s *Snapshot, _ *Channel) { s.Waivers = Forced }, Warn},
 	} {
 		c := &Channel{Channel: &sdk.Channel{Name: "shop", Services: []string{"order"}, State: sdk.Active, Stage: sdk.Both(sdk.Full), Share: sdk.Both(1)}}
+		c.Release.Stable = sdk.Green // as from the first publish on
 		s := &Snapshot{Channels: []*Channel{c}, Reports: []sdk.Report{reportOfVersion(tt.service, tt.version)}}
 		if tt.edit != nil {
 			tt.edit(s, c)
