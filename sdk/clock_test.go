@@ -37,6 +37,7 @@ func TestWallClockIsOnlyReported(t *testing.T) {
 		"load.go loadLoop Sub":                       1, // difference of two monotonic readings
 		"load.go isLoadReportDue time.Since":         1, // since a value of At in this process: monotonic
 		"converge.go needsReport Sub":                3, // between two values of At in this process: monotonic
+		"outcomes.go sampleOutcomes time.Now":        1, // monotonic
 		"outcomes.go isOutcomeReportDue Sub":         1, // since a value of At in this process: monotonic
 		"traffic.go isTrafficReportDue Sub":          2, // the same
 		"traffic.go rate Sub":                        1, // difference of two monotonic readings

@@ -18,7 +18,7 @@
 // [Follower.Resume]. The functions that decide the colours of requests ([sdk.Rules]) also select
 // the set of a unit: blue stands for current and green for previous.
 //
-// Operators change lines with package internal/control/versionset or with the command bluegreen line. The first
+// Operators change lines with the command bluegreen line. The first
 // unit of a process on a set waits for one write to Nacos. Each further unit takes less than a
 // microsecond and sends no request.
 package line

@@ -390,14 +390,14 @@ func TestLoadedSeesALineThatArrivesDuringItsCheck(t *testing.T) {
 		result := make(chan error)
 		f.mu.Lock()
 		go func() { result <- f.loaded(ctx) }()
-		for !isWaitingForLock("(*Follower).Loaded") { // synctest.Wait does not return while a goroutine waits for a lock
+		for !isWaitingForLock("(*Follower).loaded") { // synctest.Wait does not return while a goroutine waits for a lock
 			runtime.Gosched()
 		}
 		f.chooser.Store(&Chooser{})
 		f.hasSourceAnswered = true
 		f.mu.Unlock()
 		if err := <-result; err != nil {
-			t.Errorf("Loaded has missed the line: %v", err)
+			t.Errorf("loaded has missed the line: %v", err)
 		}
 	})
 }

@@ -15,7 +15,7 @@ var defects = map[string]struct{ file, code string }{
 	"early_registration.go": {"protocol/triple/server.go", `go func() {
 		if runErr := s.triServer.Run(callProtocol, tlsConf); runErr != nil {`},
 	"hidden_panic.go": {"proxy/proxy_factory/utils.go", `retErr = perrors.New(err)`},
-	"ignored_restart.go": {"internal/registry/directory/directory.go", `dir.markClosingTombstone(instanceKey, removed, "closing-event")
+	"ignored_restart.go": {"registry/directory/directory.go", `dir.markClosingTombstone(instanceKey, removed, "closing-event")
 		removed = dir.uncacheInvokerWithKey(instanceKey)`},
 	"late_mapping.go": {"registry/servicediscovery/service_discovery_registry.go", `url.String(), err.Error())
 		return gxset.NewSet()`},
@@ -52,7 +52,7 @@ var defects = map[string]struct{ file, code string }{
 		if err != nil {
 		return err`},
 	"unsent_call.go": {"cluster/cluster/failover/cluster_invoker.go", `Err: perrors.Errorf("Failed to invoke the method %s of the service %s .No provider is available`},
-	"weight_reconnect.go": {"internal/registry/directory/directory.go",
+	"weight_reconnect.go": {"registry/directory/directory.go",
 		`if common.GetCompareURLEqualFunc()(newUrl, cacheInvoker.(protocolbase.Invoker).GetURL()) {`},
 }
 

@@ -75,7 +75,7 @@ var mutants = []mutant{
 	{
 		name: "the timeline says that users are well",
 		insertions: []insertion{
-			{"internal/control/status/timeline/users.go", "users", "return timeline.Users{State: timeline.AsBefore}, bystanders"},
+			{"internal/control/status/timeline/users.go", "users", "return Users{State: AsBefore}, bystanders"},
 		},
 		args: []string{"-test.run=TestRandomStories", "-n=2", "-shrink=false", "-story=processes=1 unattended=true bad:stock-fails@deploy-green"},
 		want: []string{"timeline is untrue"},

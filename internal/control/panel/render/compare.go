@@ -87,6 +87,8 @@ func (v *Views) addLoads(out *compareView, c *state.Channel, row int, a timeAxis
 		if is, top := v.newLoadChart(c, m, row, a); top {
 			out.Charts = append(out.Charts, is)
 			out.Columns = append(out.Columns, name)
+		} else if row == 0 && len(c.LoadSource.ExternalMetrics) > 0 && slices.Contains(c.LoadSource.ExternalMetrics[0], m.name) {
+			out.Columns = append(out.Columns, name) // external loads have no sum to draw
 		} else if m.name != state.MetricBacklog || c.Backlogs != nil {
 			missing = append(missing, name)
 		}
