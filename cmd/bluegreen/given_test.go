@@ -76,7 +76,7 @@ func (d *testCLI) storedRelease() *record.Record {
 
 // applyUntilAcceptance runs release.yaml until the new code has all traffic, and then interrupts the runner. If accepts
 // is true, it completes the release instead.
-func (d *testCLI) applyUntilAcceptance(accepts bool) {
+func (d *testCLI) applyUntilAcceptance(accepts bool, flags ...string) {
 	d.t.Helper()
 	<-time.After(time.Minute)
 	d.mustRun("channel create checkout --services order,payment")
@@ -86,7 +86,7 @@ func (d *testCLI) applyUntilAcceptance(accepts bool) {
 	}
 	ctx, interrupt := context.WithCancel(d.t.Context())
 	defer interrupt()
-	code, output := d.execute(ctx, "apply release.yaml", nil, func() {
+	code, output := d.execute(ctx, "apply release.yaml "+strings.Join(flags, " "), nil, func() {
 		if rec := d.storedRelease(); rec != nil && rec.State.Status == record.Waiting {
 			if d.mustRun(answer + " checkout"); !accepts {
 				interrupt()
@@ -111,24 +111,25 @@ const quickAcceptance = "ramp: {steps: []}\nverify: {manual: true}\n"
 
 // The jobs of the examples run on a host that has only the repository.
 func TestPipelinesRollBackOnAFreshHost(t *testing.T) {
-	template, github, gitlab := readExample(t, "release.template.yaml"), readExample(t, "github-actions.yml"), readExample(t, "gitlab-ci.yml")
-	template = regexp.MustCompile(`(?m)^(ramp|verify):.*\n`).ReplaceAllString(strings.Replace(template, "web:", "payment:", 1), "") + quickAcceptance
-	for name, c := range map[string]struct{ pipeline, command, notify string }{
-		"GitHub":                     {github, "./deploy.sh", ""},
-		"GitLab with a chat":         {gitlab, "./deploy.sh", "notify: [{urlFromEnv: CHAT_URL, events: [finished]}]\n"},
-		"the version in the command": {github, "./deploy.sh registry.example @VERSION@ v1 -n shop", ""},
+	file, github, gitlab := readExample(t, "release.yaml"), readExample(t, "github-actions.yml"), readExample(t, "gitlab-ci.yml")
+	file = regexp.MustCompile(`(?m)^(ramp|verify):.*\n`).ReplaceAllString(file, "") + quickAcceptance
+	expand := strings.NewReplacer("$VERSION", "4f2a9c1", `"`, "", "web=", "payment=").Replace
+	for name, c := range map[string]struct{ pipeline, command, notify, templated string }{
+		"GitHub":             {github, "./deploy.sh", "", ""},
+		"GitLab with a chat": {gitlab, "./deploy.sh", "notify: [{urlFromEnv: CHAT_URL, events: [finished]}]\n", ""},
+		"a template with the version in the command": {github, "./deploy.sh registry.example @VERSION@ v1 -n shop", "", "release: \"@VERSION@\"\n"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			withCLI(t, func(t *testing.T, d *testCLI) {
 				t.Setenv("CHAT_URL", "http://chat.example/robot")
 				servers := newFakeServers(t)
-				repository := map[string]string{"deploy.sh": deployScript, "release.template.yaml": strings.Replace(template, "./deploy.sh", c.command, 1) + c.notify}
-				onFreshHost(t, map[string]string{"deploy.sh": deployScript, "release.yaml": strings.ReplaceAll(repository["release.template.yaml"], "@VERSION@", "4f2a9c1")})
-				d.applyUntilAcceptance(true)
+				repository := map[string]string{"deploy.sh": deployScript, "release.yaml": strings.Replace(file, "./deploy.sh", c.command, 1) + c.notify + c.templated}
+				onFreshHost(t, map[string]string{"deploy.sh": deployScript, "release.yaml": strings.ReplaceAll(repository["release.yaml"], "@VERSION@", "4f2a9c1")})
+				d.applyUntilAcceptance(true, expand(regexp.MustCompile(`exec bluegreen apply release.yaml (.*)`).FindStringSubmatch(c.pipeline)[1]))
 
 				onFreshHost(t, repository)
 				job := regexp.MustCompile(`exec bluegreen (rollback checkout "\$VERSION" --fail-fast)`).FindStringSubmatch(c.pipeline)[1]
-				d.expectExecution(strings.Replace(job, `"$VERSION"`, "4f2a9c1", 1), nil, exit.OK, "rolled back")
+				d.expectExecution(expand(job), nil, exit.OK, "rolled back")
 				if got := strings.Count(servers.chat, `"event":"finished"`); c.notify != "" && got != 2 {
 					t.Errorf("the chat has got %d ends, want those of the release and of its rollback", got)
 				}

@@ -1,4 +1,4 @@
-# Copy this file to .github/workflows/release.yml. Put release.template.yaml and your deployment script
+# Copy this file to .github/workflows/release.yml. Put release.yaml and your deployment script
 # deploy.sh (start from examples/systemd) into the root of the repository. The runner needs the command
 # bluegreen, and must reach Nacos and your hosts. Build and publish the commit before the job release.
 name: Release
@@ -21,14 +21,13 @@ jobs:
     timeout-minutes: 240
     steps:
       - uses: actions/checkout@v5.0.0
+      # --set names the services that this repository builds; all others keep their versions.
       - name: preview
-        run: |
-          sed "s/@VERSION@/$VERSION/g" release.template.yaml >release.yaml
-          bluegreen plan release.yaml
+        run: bluegreen plan release.yaml --set "web=$VERSION,order=$VERSION" --release "$VERSION"
       # exec lets the command get the signal when the job is cancelled. --replace takes over from a
       # release that was cancelled, paused, aborted or has failed.
       - name: release
-        run: exec bluegreen apply release.yaml --fail-fast --wait 1h --replace
+        run: exec bluegreen apply release.yaml --set "web=$VERSION,order=$VERSION" --release "$VERSION" --fail-fast --wait 1h --replace
       # This reverts aborted code and a failed deployment. Other stops, such as a long outage, need a person.
       - name: restore
         if: failure()

@@ -1,4 +1,4 @@
-# Copy this file to .gitlab-ci.yml. Put release.template.yaml and your deployment script deploy.sh (start
+# Copy this file to .gitlab-ci.yml. Put release.yaml and your deployment script deploy.sh (start
 # from examples/systemd) into the root of the repository. The runner needs the command bluegreen, and must
 # reach Nacos and your hosts. Set BLUE_GREEN_NACOS_ADDR, BLUE_GREEN_NACOS_USERNAME and
 # BLUE_GREEN_NACOS_PASSWORD as CI/CD variables. Build and publish the commit in an earlier stage.
@@ -9,12 +9,11 @@ stages: [preview, release, restore, report]
 variables:
   VERSION: $CI_COMMIT_SHA
 
+# --set names the services that this repository builds; all others keep their versions.
 preview:
   stage: preview
   script:
-    - sed "s/@VERSION@/$VERSION/g" release.template.yaml >release.yaml
-    - bluegreen plan release.yaml
-  artifacts: {paths: [release.yaml]}
+    - bluegreen plan release.yaml --set "web=$VERSION,order=$VERSION" --release "$VERSION"
 
 # exec lets the command get the signal when the job is cancelled. --replace takes over from a release
 # that was cancelled, paused, aborted or has failed.
@@ -24,7 +23,7 @@ release:
   environment: production
   timeout: 4h
   script:
-    - exec bluegreen apply release.yaml --fail-fast --wait 1h --replace
+    - exec bluegreen apply release.yaml --set "web=$VERSION,order=$VERSION" --release "$VERSION" --fail-fast --wait 1h --replace
 
 # This reverts aborted code and a failed deployment. Other stops, such as a long outage, need a person.
 restore:

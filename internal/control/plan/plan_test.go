@@ -20,6 +20,9 @@ func TestPlanInDocsIsValid(t *testing.T) {
 	}
 	_, rest, _ := strings.Cut(string(page), "```yaml\n")
 	text, _, _ := strings.Cut(rest, "```")
+	if text, err = plan.SetVersions(text, map[string]string{"stock": "1.10"}, ""); err != nil {
+		t.Fatal(err)
+	}
 	p, err := plan.Parse(text)
 	if err != nil {
 		t.Fatal(err)

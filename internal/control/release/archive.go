@@ -203,8 +203,7 @@ func (r *Runner) OlderPlanWarning(ctx context.Context, p *plan.Plan) (string, er
 	}
 	newer := ""
 	code := codeName(p)
-	newest := archiveEntry{Summary: last.Summary(), Code: codeName(last.ParsedPlan()), Conviction: last.Conviction()}
-	for _, e := range slices.Insert(earlier, 0, newest) {
+	for _, e := range withLastRelease(last, earlier) {
 		hasSameName := e.Release == p.Release && p.Deploy.Versions == nil // a hotfix may keep the name of its release
 		switch isSame := hasSameName || code != "" && e.Code == code; {
 		case isSame && e.Conviction != "" && newer == "":

@@ -146,6 +146,9 @@ func (r *Runner) prepareRelease(ctx context.Context, b *pendingRelease) (err err
 	if err := r.refuseCredentials(rec); err != nil {
 		return err
 	}
+	if err := r.refuseRejectedVersions(ctx, rec); err != nil {
+		return err
+	}
 	rec.Approve(ch, r.approvedServices)
 	if err := r.prepareConfig(ctx, b); err != nil {
 		return err

@@ -24,10 +24,8 @@ func (r *Runner) Releases(ctx context.Context, channel string) ([]record.Summary
 func (r *Runner) ReleasesSince(ctx context.Context, since time.Time, channels ...string) ([]record.Summary, error) {
 	lists, errs := make([][]archiveEntry, len(channels)), make([]error, len(channels))
 	forEachConcurrently(len(channels), func(i int) {
-		var last *record.Record
-		if last, lists[i], errs[i] = r.loadReleases(ctx, channels[i]); last != nil {
-			lists[i] = slices.Insert(lists[i], 0, archiveEntry{Summary: last.Summary(), Slot: noSlot})
-		}
+		last, earlier, err := r.loadReleases(ctx, channels[i])
+		lists[i], errs[i] = withLastRelease(last, earlier), err
 	})
 	entries := slices.DeleteFunc(slices.Concat(lists...), func(e archiveEntry) bool { return !e.Ended.IsZero() && e.Ended.Before(since) })
 	if len(channels) > 1 { // one channel has the true order, whatever the clocks of its runners say
@@ -43,6 +41,14 @@ func (r *Runner) ReleasesSince(ctx context.Context, since time.Time, channels ..
 
 // noSlot is the slot of the last release, which is not in the archive yet.
 const noSlot = -1
+
+// withLastRelease joins the results of [Runner.loadReleases] into one list.
+func withLastRelease(last *record.Record, earlier []archiveEntry) []archiveEntry {
+	if last == nil {
+		return earlier
+	}
+	return slices.Insert(earlier, 0, archiveEntry{Summary: last.Summary(), Slot: noSlot, Code: codeName(last.ParsedPlan()), Conviction: last.Conviction()})
+}
 
 // addMissingDetails reads the records of the first 50 entries without details. Version 0.9.0 stores none, and drops them
 // when it rewrites a list. An entry whose record cannot be read stays as it is.

@@ -61,7 +61,7 @@ func (r *Runner) CheckRepeat(ctx context.Context, rec *record.Record, text strin
 }
 
 func refuseRepeat(rec *record.Record, why string) error {
-	remedy := "to release this plan, give it a new name in the field release"
+	remedy := "to release this plan, give it a new name in the field release or with --release"
 	if !rec.State.Over() {
 		remedy += fmt.Sprintf(" and add --replace; to continue the stored release, run \"bluegreen run %s\"", rec.Channel)
 	}

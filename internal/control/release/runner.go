@@ -34,6 +34,7 @@ type Runner struct {
 	expectedRevision int64
 	failsFast        bool   // see [WithFailFast]
 	checksHost       bool   // see [WithHostChecks]
+	refusesRejected  bool   // see [WithRejectedVersionsRefused]
 	beginsRevert     bool   // see [Runner.Revert]
 	isUrgent         bool   // see [Runner.refuseCredentials]
 	configNamespace  string // see [WithConfigFiles]

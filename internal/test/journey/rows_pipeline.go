@@ -19,7 +19,7 @@ func pipelineRows() (rows []Row) {
 			Row{system + "/cancelled in each phase", httpChain, func(j *Journey) { cancelInEachPhase(j.newPipeline(system)) }, i == 0},
 			Row{system + "/overtaken by bad code", httpChain, func(j *Journey) { overtakeWithBadCode(j.newPipeline(system)) }, i == 1})
 	}
-	return rows
+	return append(rows, Row{"one line/a file that never changes", httpChain, releaseByOneLine, true})
 }
 
 // pipeline stands in for a CI system.
@@ -57,7 +57,7 @@ func (m *machine) read(name string) string {
 
 // setPace replaces the ramp and the holds in the plan of the example.
 func (p *pipeline) setPace(lines string) {
-	p.write("release.template.yaml", regexp.MustCompile(`(?m)^(ramp|verify):.*\n`).ReplaceAllString(p.read("pipeline/release.template.yaml"), "")+lines)
+	p.write("release.yaml", regexp.MustCompile(`(?m)^(ramp|verify):.*\n`).ReplaceAllString(p.read("pipeline/release.yaml"), "")+lines)
 }
 
 func (p *pipeline) start(step, version string) *Command {
@@ -115,7 +115,6 @@ func cancelInEachPhase(p *pipeline) {
 	p.expectText("release.log", "still in force")
 	p.expectText("report.md", "| order | v1 | v2 |")
 	p.ExpectDeployed(New)
-	p.must(os.Remove(p.path("release.yaml"))) // the job of a rollback has only the template
 	for _, phase := range []string{"restoring", "switching", "returning"} {
 		p.cancelIn(phase, "rollback", New)
 	}
@@ -137,4 +136,24 @@ func overtakeWithBadCode(p *pipeline) {
 	p.start("report", New).ExpectExit(0)
 	p.expectText("report.md", "rolled back")
 	p.ExpectDeployed(Old)
+}
+
+// releaseByOneLine types the lines of docs/releases.md. Each runs on a host that has only the file.
+func releaseByOneLine(j *Journey) {
+	j.write("release.yaml", "apiVersion: bluegreen/v1\nchannel: checkout\ndeploy:\n  command: ./deploy.sh\nramp: "+quickPace.Ramp+"\n")
+	run := func(log, line string, want int) {
+		j.t.Helper()
+		j.startLogged(log, "/usr/bin/env", append([]string{"XDG_STATE_HOME=" + j.t.TempDir(), "bluegreen"}, strings.Fields(line)...)...).ExpectExit(want)
+	}
+	const versions = " release.yaml --set web=" + New + " --set order=" + New
+	run("plan", "plan"+versions, 0)
+	run("apply", "apply"+versions, 0)
+	j.ExpectDeployed(New)
+	run("repeat", "apply"+versions, 0)
+	j.expectText("repeat.log", "release order-v2_web-v2 is still in force")
+	run("rollback", "rollback "+channel, 0)
+	j.ExpectDeployed(Old)
+	run("releases", "releases --since 7d", 0)
+	j.expectText("releases.log", "order v1 → v2, web v1 → v2")
+	j.expectText("releases.log", " 0 of ")
 }

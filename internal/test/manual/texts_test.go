@@ -64,7 +64,7 @@ var sections = []section{
 	{"Plan", "The file of `bluegreen apply`: [releases](releases.md).", reflect.TypeFor[plan.Plan](), map[string]fieldDoc{
 		"apiVersion": {"version of the format", required, sdk.APIVersion, []string{sdk.APIVersion}},
 		"channel":    {"the channel to release", requiredPerStage, "checkout", nil},
-		"release":    {"name of the release; a new one each time", required, "2026-11-21-a", nil},
+		"release":    {"name of the release; `--release` and `--set` replace it. A plan without `deploy.versions` needs a new one each time", "follows from `deploy.versions`", "2026-11-21-a", nil},
 		"note":       {"text for the history", nil, "ticket-7", nil},
 		"first":      {"the colour that gets the new code first", "blue", "green", colors},
 		"add":        {"services that only the new code has", nil, "[points]", nil},
@@ -99,7 +99,7 @@ var sections = []section{
 		"services":   {"services that get new code", "all of the channel", "[order, payment]", nil},
 		"batches":    {"restart a few processes at a time", "all at once", "{alive: 25%}", nil},
 		"timeout":    {"limit until all processes are back and warm", plan.DefaultDeployTimeout, "15m", nil},
-		"versions":   {"wanted version of each service, as text; the others keep theirs. Use it in place of `services` and `version`", "the script selects the versions", "{order: 2.4.0, stock: 1.10}", nil},
+		"versions":   {"wanted version of each service, as text; the others keep theirs. `--set` adds entries. Use it in place of `services` and `version`", "the script selects the versions", "{order: 2.4.0, stock: 1.10}", nil},
 		"version":    {"`BLUE_GREEN_VERSION` that the new processes must report", "any, one for each service", "2.3.1", nil},
 		"warm":       {"how long each new process must be up", "0s", "30s", nil},
 	}},

@@ -10,13 +10,14 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/plan"
 )
 
-// ReadPlan reads a plan from a file, or from the standard input if the name is "-".
+// ReadPlan reads a plan from a file, or from the standard input if the name is "-". The plan needs neither a name nor
+// versions, so a command that begins or previews a release uses [ReleaseFlags.ReadStages].
 func ReadPlan(out *printer.Printer, name string) (string, *plan.Plan, error) {
 	text, err := ReadYAML(out, name)
 	if err != nil {
 		return "", nil, err
 	}
-	p, err := plan.Parse(text)
+	p, err := plan.ParseUnnamed(text)
 	if err != nil {
 		return "", nil, fmt.Errorf("%s: %w", name, err)
 	}
@@ -36,6 +37,8 @@ type Stage struct {
 	Nacos    plan.Nacos
 	IsManual bool   // an operator must start the stage
 	Previous *Stage // the stage that must be completed first; nil for the first stage
+	// RefusesAborted means that the release must not deploy a version that a gate has aborted.
+	RefusesAborted bool
 	// ConfigFiles has the content of the files in the field config, after [ReadConfigFiles].
 	ConfigFiles map[string]string
 }

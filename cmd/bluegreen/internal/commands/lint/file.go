@@ -201,7 +201,7 @@ func lintGrayRules(name, content string) ([]store.Finding, error) {
 }
 
 func lintPlan(name, content string) ([]store.Finding, error) {
-	p, err := plan.Parse(content)
+	p, err := plan.ParseUnnamed(content)
 	if err != nil {
 		return lintWithParser(func(string) error { return err })(name, content)
 	}

@@ -41,6 +41,7 @@ type previewResult struct {
 func newPlanCommand(g *session.Globals) *cobra.Command {
 	client := g.NewClient()
 	offline, isVerbose, only := false, false, ""
+	var releaseFlags *input.ReleaseFlags
 	cmd := &cobra.Command{
 		Use: "plan FILE", Short: "Show what a plan changes, its risks and its duration",
 		Long: `This command first says whether apply would begin on this host, and what it would refuse or wait
@@ -48,15 +49,11 @@ for. Then it shows the versions that change, the risks, what the ramp can detect
 traffic, the range of the duration, and the phases. --verbose shows each step, and the work that
 the release controls. For a hotfix of an unfinished release, it previews apply --replace.
 It reads the channel and its processes; without Nacos, or with --offline, it reads only the file.
-It changes nothing.`,
-		Example: "bluegreen plan release.yaml\nbluegreen plan release.yaml --offline --stage production",
+It changes nothing. --set, --release and --allow-aborted work as for apply.`,
+		Example: "bluegreen plan release.yaml --set order=2.4.1\nbluegreen plan release.yaml --offline --stage production",
 		Args:    usage.ExactArgs("FILE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			text, p, err := input.ReadPlan(g.Out, args[0])
-			if err != nil {
-				return err
-			}
-			stages, err := input.SelectStages(text, p, only)
+			stages, err := releaseFlags.ReadStages(g.Out, args[0], only)
 			if err != nil {
 				return err
 			}
@@ -86,6 +83,7 @@ It changes nothing.`,
 			return nil
 		},
 	}
+	releaseFlags = input.AddReleaseFlags(cmd.Flags())
 	input.AddStageFlag(cmd, &only, "show this stage of the plan only")
 	cmd.Flags().BoolVar(&offline, "offline", false, "use only the file; do not connect to Nacos")
 	cmd.Flags().BoolVarP(&isVerbose, "verbose", "v", false, "show each step, and the work that the release controls")
@@ -117,7 +115,7 @@ func previewPlan(ctx context.Context, client *session.Client, stage *input.Stage
 		if len(e.Reports) == 0 {
 			client.WarnIfNoProcess(ctx, s)
 		}
-		releases := release.NewRunner(s, release.WithHostChecks(), client.ConfigFilesOption(stage.ConfigFiles))
+		releases := release.NewRunner(s, release.WithHostChecks(), client.ConfigFilesOption(stage.ConfigFiles), release.WithRejectedVersionsRefused(stage.RefusesAborted))
 		if result.Apply, err = releases.PreviewBegin(ctx, stage.PlanText, stage.Stage); err != nil {
 			return err
 		}

@@ -27,6 +27,7 @@ import (
 // applyFlags contains the flags of apply.
 type applyFlags struct {
 	stage               string // "": all stages
+	release             *input.ReleaseFlags
 	shouldReplace       bool
 	otherReleaseTimeout time.Duration
 }
@@ -45,7 +46,11 @@ func newApplyCommand(g *session.Globals) *cobra.Command {
 "bluegreen promote CHANNEL" in another terminal. The commands pause, abort, retry and give-up
 work the same way.
 
-The release does not depend on this process. If the process exits, run apply with the same file,
+--set gives a service its version, so the file needs neither release nor deploy.versions. The name
+then follows from the versions, unless --release gives it. With --set, a version that a gate has
+aborted is refused, unless you add --allow-aborted.
+
+The release does not depend on this process. If the process exits, run the same command again,
 or "bluegreen run CHANNEL" next to that file, on any machine; several may run at the same time.
 This host remembers the commands of the plan, so run and rollback need no file here. Other code or
 documents need a new release name, except in a hotfix of deploy.versions, and in the correction
@@ -62,14 +67,10 @@ A plan that keeps the release name and changes deploy.versions also replaces a r
 A plan with stages runs stage by stage. A stage starts after the previous one was completed with
 the same text; completed stages are skipped. --stage runs one stage only, even if the plan
 requires a manual start.`,
-		Example: "bluegreen apply release.yaml\nbluegreen apply release.yaml --fail-fast --wait 1h",
+		Example: "bluegreen apply release.yaml --set order=2.4.1\nbluegreen apply release.yaml --fail-fast --wait 1h",
 		Args:    usage.ExactArgs("FILE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			text, p, err := input.ReadPlan(g.Out, args[0])
-			if err != nil {
-				return err
-			}
-			stages, err := input.SelectStages(text, p, f.stage)
+			stages, err := f.release.ReadStages(g.Out, args[0], f.stage)
 			if err != nil {
 				return err
 			}
@@ -85,6 +86,7 @@ requires a manual start.`,
 		},
 	}
 	f.addBeginFlags(cmd)
+	f.release = input.AddReleaseFlags(cmd.Flags())
 	r.addAcceptFlag(cmd)
 	input.AddStageFlag(cmd, &f.stage, "run only this stage of the plan")
 	return r.bindCommand(cmd, session.RunReleaseFlags|session.FlagDryRun)

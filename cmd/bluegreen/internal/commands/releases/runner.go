@@ -28,6 +28,7 @@ type runner struct {
 	events          *eventLog
 	shouldFailFast  bool // see [release.WithFailFast]
 	acceptsCommands bool
+	refusesAborted  bool   // see [input.Stage]
 	planFile        string // has commands that this host may execute
 	configFiles     map[string]string
 	advise          func(record.Change) // set during runToEnd
@@ -53,7 +54,10 @@ func (r *runner) bindCommand(cmd *cobra.Command, flags session.Flags) *cobra.Com
 // forStage returns a copy that uses the Nacos of a stage.
 func (r *runner) forStage(s *input.Stage) *runner {
 	r.events.lastSkippedRevision = 0 // each stage has its own revisions
-	return &runner{client: r.client.ForStage(s.Nacos), events: r.events, shouldFailFast: r.shouldFailFast, acceptsCommands: r.acceptsCommands, configFiles: s.ConfigFiles}
+	return &runner{
+		client: r.client.ForStage(s.Nacos), events: r.events, shouldFailFast: r.shouldFailFast, acceptsCommands: r.acceptsCommands,
+		refusesAborted: s.RefusesAborted, configFiles: s.ConfigFiles,
+	}
 }
 
 // withReleaseRunner connects to Nacos, calls f, and disconnects.
@@ -63,7 +67,8 @@ func (r *runner) withReleaseRunner(ctx context.Context, f func(s *store.Store, r
 		r.conn = conn
 		return f(s, release.NewRunner(s, release.WithAuthor(r.client.Author), release.WithFailFast(r.shouldFailFast), release.WithLogger(r.client.Out.Logger()),
 			release.WithMigration(handover.Migrate), release.WithHostChecks(), release.WithCommands(r.client.Commands), release.WithEventObserver(r.events.logEvent),
-			release.WithObserver(r.logChange), release.WithGateObserver(r.events.logGate), r.client.ConfigFilesOption(r.configFiles)))
+			release.WithObserver(r.logChange), release.WithGateObserver(r.events.logGate), r.client.ConfigFilesOption(r.configFiles),
+			release.WithRejectedVersionsRefused(r.refusesAborted)))
 	})
 }
 
