@@ -141,6 +141,9 @@ func withoutAliases(n *yaml.Node) *yaml.Node {
 	n = cmp.Or(n.Alias, n)
 	copied := *n
 	copied.Anchor, copied.Content = "", nil
+	if n.Kind == yaml.ScalarNode && n.Value == "" && n.ShortTag() == "!!null" { // inside braces, it would be written as ''
+		copied.Value = "null"
+	}
 	var merged []*yaml.Node
 	for i := 0; i < len(n.Content); i++ {
 		child := withoutAliases(n.Content[i])
