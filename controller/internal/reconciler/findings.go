@@ -22,6 +22,7 @@ import (
 type findings struct {
 	state   *session.State // nil: Nacos could not be read, or has lost the release
 	health  *verdict.Health
+	verdict string             // of the board; "": no release runs, or it could not be read
 	account *timeline.Timeline // nil: no release runs, or it could not be read
 	invalid []error            // of the object and of its templates
 	refusal error              // the error in the object itself
@@ -143,7 +144,7 @@ func (p *pass) observeRelease(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("cannot read the release in Nacos: %w", err)
 	}
-	p.health, p.account = board.Health, board.Timeline
+	p.health, p.account, p.verdict = board.Health, board.Timeline, board.Verdict().String()
 	if board.Timeline != nil {
 		p.waits = append(p.waits, board.Timeline.Blocked.Lines()...)
 	}

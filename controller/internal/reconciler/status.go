@@ -169,11 +169,8 @@ func (f *findings) fillRelease(s *v1alpha1.ChannelStatus) {
 		share := decision.TrafficOf(ch)
 		s.Share = fmt.Sprintf("blue=%s%% green=%s%%", share.Blue, decision.Whole-share.Blue)
 	}
-	hasFinding := f.health != nil && len(f.health.Findings) > 0
-	if f.usersSuffer() && !hasFinding && s.State != string(record.Aborted) {
-		s.Verdict = shorten(f.account.Users.Text.String())
-	} else if f.health != nil {
-		s.Verdict = shorten(f.health.String())
+	if f.verdict != "" {
+		s.Verdict = shorten(f.verdict)
 	}
 }
 

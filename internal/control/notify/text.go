@@ -85,7 +85,7 @@ func (c *chatService) formatWithLimit(m Message, w *wording, most int) string {
 	}
 	lines := [][2]string{
 		{"Status", safe(w.translate(m.Status))}, {"Step", safe(cmp.Or(strings.TrimPrefix(m.Progress, "step "), m.Step))}, {"Reason", safe(m.Why)}, {"Health", safe(m.Health)},
-		{"Cause", safe(m.Cause)},
+		{"Users", safe(m.Users)}, {"Cause", safe(m.Cause)},
 	}
 	for _, line := range slices.Concat(lines, c.exampleLines(m, most), [][2]string{
 		{"By", safe(m.By)}, {"Still working", safe(m.RemainingWork)},

@@ -91,7 +91,7 @@ var chinese = &wording{
 	emergencyURL:        manualURL + "zh-CN/emergency.md",
 	words: map[string]string{
 		"Status": "状态", "Step": "步骤", "Reason": "原因", "Health": "健康结论", "By": "操作人", "Note": "备注", "Next": "下一步",
-		"Cause": "问题定位", "Example": "请求样本", "Dead letters": "死信", "Still working": "仍在运行", "Emergency": "应急手册", "Panel": "控制台",
+		"Users": "用户影响", "Cause": "问题定位", "Example": "请求样本", "Dead letters": "死信", "Still working": "仍在运行", "Emergency": "应急手册", "Panel": "控制台",
 		"running": "进行中", "holding": "观察中", "waiting": "待人工确认", "paused": "已暂停", "failed": "失败", statusAborting: "中止中",
 		"aborted": "已中止", "completed": "已完成", statusRolledBack: "已回滚", "gate": "门禁", "runner": "执行进程",
 	},

@@ -61,7 +61,7 @@ func TestPagesShowHealthVerdictFirst(t *testing.T) {
 				return state.ZeroIfNaN(min(l.Blue.RequestRate, l.Green.RequestRate)) < 10
 			})
 		})
-		const verdict, warning = "The new code on blue is worse.</strong> payment &lt;Charge&gt;: ", "This is the last chance to abort."
+		const verdict, warning = "Verdict:</strong> worse: payment &lt;Charge&gt;: ", "This is the last chance to abort."
 		for path, next := range map[string]string{"/": `class="bar"`, "/channels/checkout": `id="now-line"`, "/channels/checkout/say/promote": `id="effect"`} {
 			page := e.browser().get(path)
 			if at := strings.Index(page, verdict); at < 0 || at > strings.Index(page, next) || strings.Contains(page, warning) == (path == "/") {

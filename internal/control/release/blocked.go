@@ -2,27 +2,15 @@ package release
 
 import (
 	"context"
-	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/control/plan"
 	"github.com/bluegreen-go/bluegreen/internal/control/release/checks"
 	"github.com/bluegreen-go/bluegreen/internal/control/release/gates"
 	"github.com/bluegreen-go/bluegreen/internal/control/release/lease"
-	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/control/status/timeline"
 	"github.com/bluegreen-go/bluegreen/internal/control/verdict"
 	"github.com/bluegreen-go/bluegreen/internal/message"
 )
-
-// Blocked returns what the runner of a release waits for, as its last heartbeat says. The result is empty if the runner
-// is dead.
-func (r *Runner) Blocked(ctx context.Context, rec *record.Record) (timeline.Blocked, error) {
-	d, err := lease.Load(ctx, r.store, rec.Channel)
-	if err != nil {
-		return timeline.Blocked{}, err
-	}
-	return d.BlockedAt(rec.Revision, time.Now()), nil
-}
 
 type leaseKey struct{}
 
@@ -37,7 +25,7 @@ func ReportWait(ctx context.Context, reason message.Message) {
 // observeGate records the answer of a gate, and passes it to the observer.
 func (s *session) observeGate(r gates.GateResult) {
 	a := r.Answer
-	isOfHealth := a.Health != nil && a.Verdict != verdict.NoAnswer || a.ChangesShare // displays compute that verdict themselves
+	isOfHealth := a.Health != nil && a.Verdict != verdict.NoAnswer || a.ChangesShare // the heartbeat has that verdict apart
 	isSilent := r.Gate == plan.SplitName && a.Verdict == verdict.NoData              // usual at little traffic, and no reason for the wait
 	s.Lease.RecordGate(r.Gate, a, a.Verdict != verdict.Passes && !isOfHealth && !isSilent)
 	s.runner.gateObserver(r)

@@ -68,8 +68,8 @@ func TestRunnerDrainsNothingWithoutItsDeployment(t *testing.T) {
 		defer w.runWithCommands(commandPlanHead+"ramp: {steps: []}\n"+plainReceiver, &given.Set{}, WithDeployer(nil))()
 		rec := w.wantStateAfter(time.Minute, record.Running, plan.Activate)
 		chat.wantCounts(t, map[string]int{`"why":"the step waits: the runner ann was not given the command of deploy.command`: 1})
-		if b, err := w.newRunner().Blocked(t.Context(), rec); err != nil || !b.LacksCommand || !strings.Contains(b.Platform.String(), "bluegreen run checkout") {
-			t.Errorf("got the blockers %+v and %v, want the missing command and its remedy", b, err)
+		if a, err := w.newRunner().ReadAttendance(t.Context(), rec); err != nil || !a.Blocked.LacksCommand || !strings.Contains(a.Blocked.Platform.String(), "bluegreen run checkout") {
+			t.Errorf("got the blockers %+v and %v, want the missing command and its remedy", a.Blocked, err)
 		}
 		if _, err := w.newRunner().Run(t.Context(), "checkout"); err != nil { // a runner with a deployment is not in the way
 			t.Fatal(err)

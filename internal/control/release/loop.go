@@ -58,6 +58,7 @@ func (r *Runner) newSession(channel string) *session {
 		r.fakeGates(s.Gates)
 	}
 	s.Notifier = r.newNotifier(s.Client)
+	s.Notifier.Lease = s.Lease
 	if r.controller != nil {
 		s.Prepare = func(ctx context.Context, rec *record.Record) error {
 			return r.controller.Prepare(ctx, rec)
@@ -80,6 +81,7 @@ func (r *Runner) Run(ctx context.Context, channel string) (*record.Record, error
 	if r.isRunByController(rec) {
 		return s.watchController(ctx, rec)
 	}
+	s.resumeTally(ctx, rec)
 	defer s.Lease.StartHeartbeats(ctx)()
 	defer s.Notifier.Close()
 	for {
@@ -102,6 +104,17 @@ func (r *Runner) Run(ctx context.Context, channel string) (*record.Record, error
 		if err := s.executeState(ctx); err != nil {
 			return rec, err
 		}
+	}
+}
+
+// resumeTally continues the count of requests where the last runner has ended. The record has it only as of its last change.
+func (s *session) resumeTally(ctx context.Context, rec *record.Record) {
+	if len(rec.Log) <= 1 { // the release has just begun
+		return
+	}
+	if list, err := lease.Load(ctx, s.Store.With(store.WithRetryTimeout(0)), rec.Channel); err == nil {
+		s.memory = s.memory.For(rec)
+		s.memory.Response.Tally = s.memory.Response.Tally.Newer(list.MeasurementOf(rec).Tally)
 	}
 }
 
@@ -203,6 +216,9 @@ func (s *session) runTask(ctx context.Context, task steps.Task) steps.Result {
 			s.counts = snapshot.Fleet.Counts
 		}
 		decision := checks.Decide(snapshot, &s.memory)
+		if snapshot.Fleet != nil {
+			s.Lease.RecordMeasurement(s.record, s.memory.Response.Memory, s.observer.Health())
+		}
 		s.reportSuspicion(snapshot, decision)
 		s.reportLongWait(snapshot)
 		s.report(ctx, snapshot, decision)

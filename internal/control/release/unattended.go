@@ -59,7 +59,11 @@ func (e *UnattendedError) Message() message.Message {
 // and no other process has taken over. It returns nil if the release is over, or if it has just begun and has
 // no heartbeat yet. The age of a heartbeat is measured with the clock of this process.
 func (r *Runner) Attended(ctx context.Context, rec *record.Record) error {
-	err := r.checkHasRunner(ctx, rec, isHeartbeatRecent)
+	return unlessNew(r.checkHasRunner(ctx, rec, isHeartbeatRecent))
+}
+
+// unlessNew returns nil for the [UnattendedError] of a release that has just begun.
+func unlessNew(err error) error {
 	if unattended, ok := errors.AsType[*UnattendedError](err); ok && unattended.isNew {
 		return nil
 	}
@@ -85,6 +89,10 @@ func (r *Runner) checkHasRunner(ctx context.Context, rec *record.Record, lives f
 	if err != nil {
 		return err
 	}
+	return checkListHasRunner(d, rec, lives)
+}
+
+func checkListHasRunner(d *lease.List, rec *record.Record, lives func(*lease.Heartbeat) bool) error {
 	unattended := &UnattendedError{Channel: rec.Channel, Release: rec.Release(), isAborted: rec.State.Status == record.Aborted}
 	if c := rec.ParsedPlan().Deploy.Controller; c != nil {
 		unattended.Controller = c.Name
@@ -121,25 +129,6 @@ func (r *Runner) AwaitTaken(ctx context.Context, rec *record.Record) error {
 			return err
 		}
 	}
-}
-
-// Waits returns the condition that a process of the channel's release waits for, and the minimum
-// time left. It returns the zero Message if no wait has a known end.
-func (r *Runner) Waits(ctx context.Context, channel string) (what message.Message, left time.Duration, err error) {
-	d, err := lease.Load(ctx, r.store, channel)
-	if err != nil {
-		return what, 0, err
-	}
-	if h := d.NewestHeartbeat(); h != nil && time.Since(h.At) > 2*lease.HeartbeatInterval && isHeartbeatRecent(h) {
-		return timeline.SilentRunner.New(time.Since(h.At).Round(time.Second)), time.Until(h.At.Add(lease.HeartbeatTimeout)), nil
-	}
-	for _, h := range d.Runners {
-		if until := time.Until(h.Until); until > left {
-			what = h.Wait
-			left = until
-		}
-	}
-	return what, left, nil
 }
 
 // interruptionTimeout limits the reads of an interrupted runner, and then its messages. CI systems kill a

@@ -48,7 +48,7 @@ func (r *Report) writeAttempts(m *markdownWriter) {
 			result = string(a.Stopped) + ", then " + result
 		}
 		if a.Cause != nil {
-			causes = append(causes, a.Cause.Text().String())
+			causes = append(causes, a.Cause.TextNextTo(a.Why).String())
 			for _, e := range a.Cause.Examples[:min(1, len(a.Cause.Examples))] {
 				causes = append(causes, "example: "+e.Text().String())
 			}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/control/release"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/lease"
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/control/status/timeline"
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
@@ -15,7 +16,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// Board is the current state of a channel and its release.
+// Board is the current state of a channel and its release. Every display shows this value, and judges nothing itself.
 type Board struct {
 	*store.Status
 	// Release is the last release of the channel. It is nil if there never was one.
@@ -23,6 +24,9 @@ type Board struct {
 	// Unattended explains that no process runs the release, and how to continue. It is zero if a
 	// process may be running it.
 	Unattended message.Message `json:"unattended,omitzero"`
+	// HasNoRunner means that the release is not over, and has no recent heartbeat. Unlike Unattended, it is also set
+	// in the first seconds of a release.
+	HasNoRunner bool `json:"-"`
 	// HoldLeft is the remaining time for which the release holds the current step.
 	HoldLeft time.Duration `json:"holdLeft,omitempty"`
 	// WaitsFor is the condition that the step waits for, if the wait has a known end. WaitLeft is
@@ -34,24 +38,29 @@ type Board struct {
 	Measured *sdk.PerColor[int64] `json:"measured,omitempty"`
 	// Health compares the new code with the old. It is nil while the colours are not compared.
 	Health *verdict.Health `json:"health,omitempty"`
-	// Harm is the result of [record.Record.Harm].
-	Harm string `json:"harm,omitempty"`
+	// JudgedBy is the source of Health, and JudgedAt its time. The verdict of a runner is as old as its last heartbeat.
+	JudgedBy timeline.Source `json:"judgedBy,omitempty"`
+	JudgedAt time.Time       `json:"judgedAt,omitzero"`
+	// Harm and Users are those of Timeline.
+	Harm  string         `json:"harm,omitempty"`
+	Users timeline.Users `json:"users,omitzero"`
 	// Timeline is the account of Release. It is nil without one, and during a release by hand.
 	Timeline *timeline.Timeline `json:"-"`
 }
 
-// Verdict returns the text of Health. While the colours are not compared, it returns Harm, the last
-// verdict of the release, or "".
-func (b *Board) Verdict() string {
+// Verdict returns how the release stands, for a display with room for one statement. That is how users suffer, if no finding
+// explains it; or else Health; or else the last verdict of the release. It may be zero.
+func (b *Board) Verdict() message.Message {
+	hasFinding := b.Health != nil && len(b.Health.Findings) > 0
 	switch {
+	case b.Users.Suffer() && !hasFinding && b.Release.State.Status != record.Aborted && !b.Release.State.Over():
+		return b.Users.Text
 	case b.Health != nil:
-		return b.Health.String()
-	case b.Harm != "":
-		return b.Harm
+		return b.JudgedBy.Describe(b.Health)
 	case b.Release != nil && (!b.Release.State.Over() || !b.Channel.IsActive()):
-		return b.Release.LastVerdict().String()
+		return b.Release.LastVerdict()
 	}
-	return ""
+	return message.Message{}
 }
 
 // Legal returns the result of [record.Possible].
@@ -88,45 +97,59 @@ func (w *Watcher) LookWith(ctx context.Context, reports []sdk.Report, unreadable
 		return nil, err
 	}
 	b := &Board{Status: st}
-	var blocked timeline.Blocked
-	var isUnattended bool
-	rec, err := w.runner.Get(ctx, w.channel)
-	switch {
-	case errors.Is(err, record.ErrNoRelease):
-	case err != nil:
+	runners, err := w.readRelease(ctx, b)
+	if err != nil {
 		return nil, err
-	default:
-		b.Release = rec
-		if err := w.runner.Attended(ctx, rec); err != nil {
-			b.Unattended = message.OfError(err).Abridge(Line(err))
-			_, isUnattended = errors.AsType[*release.UnattendedError](err)
-		}
-		if !rec.State.Over() {
-			if b.WaitsFor, b.WaitLeft, err = w.runner.Waits(ctx, w.channel); err != nil {
-				return nil, err
-			}
-			if blocked, err = w.runner.Blocked(ctx, rec); err != nil {
-				return nil, err
-			}
-			b.WaitLeft = b.WaitLeft.Round(time.Second)
-		}
-		if rec.State.Status == record.Holding {
-			b.HoldLeft = max(0, time.Until(rec.Since.Add(rec.Step().Hold))).Round(time.Second)
-		}
 	}
 	if rate := verdict.Drawn(b.Channel, reports); rate.Blue+rate.Green > 0 {
 		b.Measured = &sdk.PerColor[int64]{Blue: int64(math.Round(60 * rate.Blue)), Green: int64(math.Round(60 * rate.Green))}
 	}
-	b.Harm = b.Release.Harm(b.Channel, reports, time.Now())
 	if t, ok := b.Release.Trial(b.Channel, reports, time.Now()); ok {
-		b.Health = w.monitor.Judge(ctx, t, unreadable, w.store.Load)
+		// The monitor also watches while a runner judges. Otherwise it would not know which processes have crashed with that runner.
+		b.setVerdict(runners.Measurement, w.monitor.Judge(ctx, t, unreadable, w.store.Load))
 	}
-	if rec != nil && !record.IsByHand(rec, b.Channel) {
-		b.Timeline = timeline.Of(rec, timeline.Input{
-			Now: time.Now(), Status: st, Reports: reports, Health: b.Health,
-			Wait: b.WaitsFor, WaitLeft: b.WaitLeft, Blocked: blocked, IsUnattended: isUnattended,
+	if b.Release != nil && !record.IsByHand(b.Release, b.Channel) {
+		_, isUnattended := errors.AsType[*release.UnattendedError](runners.Problem)
+		b.Timeline = timeline.Of(b.Release, timeline.Input{
+			Now: time.Now(), Status: st, Reports: reports, Health: b.Health, JudgedBy: b.JudgedBy, Tally: runners.Measurement.Tally,
+			Wait: b.WaitsFor, WaitLeft: b.WaitLeft, Blocked: runners.Blocked, IsUnattended: isUnattended,
 		})
-		b.Health = b.Timeline.Health
+		b.Health, b.Harm, b.Users = b.Timeline.Health, b.Timeline.Harm.String(), b.Timeline.Users
 	}
 	return b, nil
+}
+
+// readRelease adds the last release, if there is one, and returns what its runners have stored.
+func (w *Watcher) readRelease(ctx context.Context, b *Board) (runners release.Attendance, err error) {
+	rec, err := w.runner.Get(ctx, w.channel)
+	if errors.Is(err, record.ErrNoRelease) {
+		return runners, nil
+	} else if err != nil {
+		return runners, err
+	}
+	if runners, err = w.runner.ReadAttendance(ctx, rec); err != nil {
+		return runners, err
+	}
+	b.Release, b.HasNoRunner = rec, runners.HasNoRunner
+	b.WaitsFor, b.WaitLeft = runners.Wait, runners.WaitLeft.Round(time.Second)
+	if runners.Problem != nil {
+		b.Unattended = message.OfError(runners.Problem).Abridge(Line(runners.Problem))
+	}
+	if rec.State.Status == record.Holding {
+		b.HoldLeft = max(0, time.Until(rec.Since.Add(rec.Step().Hold))).Round(time.Second)
+	}
+	return runners, nil
+}
+
+// setVerdict sets the verdict of the runner if it is fresh, and otherwise the one on the reports, which may be nil.
+func (b *Board) setVerdict(stored lease.Measurement, ofReports *verdict.Health) {
+	switch h := stored.FreshVerdict(b.Release, time.Now()); {
+	case h != nil:
+		if stored.LacksOperations && ofReports != nil {
+			h.Operations = ofReports.Operations
+		}
+		b.Health, b.JudgedBy, b.JudgedAt = h, timeline.ByRunner, stored.JudgedAt
+	case ofReports != nil:
+		b.Health, b.JudgedBy, b.JudgedAt = ofReports, timeline.ByReports, time.Now().UTC()
+	}
 }

@@ -25,6 +25,7 @@ type Report struct {
 	Channel  string            `json:"channel"`
 	Replaces string            `json:"replaces,omitempty"` // the name of an unfinished release
 	Verdict  string            `json:"verdict,omitempty"`  // the last one of the gate health
+	Users    timeline.Users    `json:"users,omitzero"`
 	Attempts []Attempt         `json:"attempts,omitempty"` // the earlier ones; see [Report.AddAttempts]
 	Services timeline.Services `json:"services,omitzero"`
 	Log      []record.Change   `json:"log"` // includes the overrides
@@ -37,8 +38,8 @@ type Report struct {
 	account             *timeline.Timeline // nil in a report that was decoded
 }
 
-// ReadReport returns the report of a release. If the release has not ended, the report has the present counts of its
-// requests and the present suspicion, as the status has. The record stores those only with its next change.
+// ReadReport returns the report of a release. If the release has not ended, the report has the counts, the
+// verdict and the suspicion of the [Board]. The record stores those only with its next change.
 func ReadReport(ctx context.Context, s *store.Store, rec *record.Record) *Report {
 	r := newReport(rec)
 	if rec.State.Over() {
@@ -46,7 +47,9 @@ func ReadReport(ctx context.Context, s *store.Store, rec *record.Record) *Report
 	}
 	b, err := NewWatcher(s, rec.Channel).Look(ctx) // the rest of the report needs no processes
 	if err == nil && b.Timeline != nil && b.Release.Began.Equal(rec.Began) {
-		r.account.Users, r.Cause = b.Timeline.Users, cmp.Or(r.Cause, b.Timeline.Suspicion)
+		t := b.Timeline
+		r.account, r.Users, r.Services = t, t.Users, t.Services
+		r.Cause, r.Verdict = cmp.Or(r.Cause, t.Suspicion), b.Verdict().String()
 	}
 	return r
 }
@@ -58,7 +61,7 @@ func newReport(rec *record.Record) *Report {
 		Log: slices.Clone(rec.Log), Times: rec.Times(), Plan: outbound.RedactURLs(rec.Plan), deadLetterText: rec.DeadLetterText(),
 		account: timeline.Of(rec, timeline.Input{}),
 	}
-	r.Services = r.account.Services
+	r.Services, r.Users = r.account.Services, r.account.Users
 	r.isSuspicion = rec.State.Why == "" && slices.Contains([]record.Status{record.Running, record.Holding, record.Waiting, record.Paused}, rec.State.Status) &&
 		!rec.State.IsRollback() && !rec.State.ReturnsFirstColor()
 	if !r.Ended.IsZero() { // also a replaced release
@@ -105,7 +108,7 @@ func (r *Report) markdownWithoutPlan() string {
 			fmt.Fprintf(&m, "- **%s:** %s\n", f[0], escapeMarkdown(f[1]))
 		}
 	}
-	r.writeCause(&m)
+	r.writeCause(&m, t)
 	r.writeAttempts(&m)
 	var gaps [][]string
 	for _, gap := range r.Gaps {
@@ -139,7 +142,7 @@ func (r *Report) markdownWithoutPlan() string {
 }
 
 // writeCause writes the worst operation and some of its requests.
-func (r *Report) writeCause(m *markdownWriter) {
+func (r *Report) writeCause(m *markdownWriter, t *timeline.Timeline) {
 	if r.Cause == nil {
 		return
 	}
@@ -147,7 +150,7 @@ func (r *Report) writeCause(m *markdownWriter) {
 	if r.isSuspicion {
 		title = "Suspicion"
 	}
-	fmt.Fprintf(m, "\n## %s\n\n- %s\n", title, escapeMarkdown(r.Cause.Text().String()))
+	fmt.Fprintf(m, "\n## %s\n\n- %s\n", title, escapeMarkdown(cmp.Or(t.CauseText, r.Cause.Text()).String()))
 	for _, e := range r.Cause.Examples {
 		text := escapeMarkdown(e.Text().String())
 		if e.Link != "" { // the plan allows no character that ends the address
@@ -203,7 +206,7 @@ func (r *Report) timeline() *timeline.Timeline {
 	if r.account != nil {
 		return r.account
 	}
-	t := &timeline.Timeline{Verdict: message.Text(r.Verdict)}
+	t := &timeline.Timeline{Verdict: message.Text(r.Verdict), Users: r.Users}
 	for _, c := range r.Log {
 		t.Events = append(t.Events, timeline.Event{At: c.At, By: message.Text(c.By), Text: message.Text(c.Step + ": " + string(c.Input)), Detail: cmp.Or(c.Why, c.Health)})
 	}

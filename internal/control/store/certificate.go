@@ -51,6 +51,20 @@ type Certificate struct {
 	Revoked     *Revocation         `json:"revoked,omitempty"`
 }
 
+// State returns the word with which displays describe the certificate: revoked, forced, working or drained. A colour is
+// working if it has [Certificate.RemainingWork].
+func (c *Certificate) State() string {
+	switch {
+	case c.Revoked != nil:
+		return "revoked"
+	case !c.Drained:
+		return "forced"
+	case c.RemainingWork() != "":
+		return "working"
+	}
+	return "drained"
+}
+
 // listExternalServices returns the services of the colour that have no SDK, sorted. The work inside them is unknown.
 func (c *Certificate) listExternalServices() (services []string) {
 	for _, e := range c.Roster {

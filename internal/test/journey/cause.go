@@ -21,7 +21,7 @@ func (j *Journey) expectCauseInLog() {
 	report, err := j.command(j.t.Context(), "bluegreen", "report", channel).Output()
 	j.must(err)
 	examples := examplePattern.FindAllStringSubmatch(string(status), -1)
-	cause := regexp.MustCompile(`(?m)^cause: ` + service + `\b.* failed on blue.*; commonest status: \S+$`).Find(status)
+	cause := regexp.MustCompile(`(?m)^cause: ` + service + `\b.* fail(s|ed) on blue.*; commonest status: \S+$`).Find(status)
 	if cause == nil || len(examples) == 0 || strings.Contains(string(status), errorText) {
 		j.t.Fatalf("got the status\n%swant a cause in %s with examples, and no text of an error", status, service)
 	}

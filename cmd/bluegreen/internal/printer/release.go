@@ -100,7 +100,7 @@ func writeTrouble(out io.Writer, b *status.Board) {
 // WriteSuspicion writes the operation that the gate suspects, and some of its requests.
 func WriteSuspicion(out io.Writer, t *timeline.Timeline) {
 	if c := t.Suspicion; c != nil {
-		WriteFact(out, "suspicion", c.Text().String())
+		WriteFact(out, "suspicion", t.CauseText.String())
 		for _, e := range c.Examples {
 			WriteFact(out, "example", e.String())
 		}
@@ -117,7 +117,7 @@ func WriteFixHint(out io.Writer, rec *record.Record) {
 // WriteCause writes the worst operation of a release that has stopped, and some of its requests.
 func WriteCause(out io.Writer, rec *record.Record) {
 	if c := rec.Facts.Cause; c != nil {
-		WriteFact(out, "cause", c.Text().String())
+		WriteFact(out, "cause", rec.CauseText().String())
 		for _, e := range c.Examples {
 			WriteFact(out, "example", e.String())
 		}

@@ -1,7 +1,7 @@
 package render
 
 import (
-	"fmt"
+	"html"
 	"slices"
 	"strings"
 	"testing"
@@ -44,8 +44,11 @@ func TestEveryVerdictHasTexts(t *testing.T) {
 				h.Findings[i].New = sdk.Blue
 			}
 			_, verdict := v.serviceHealth(h, "a")
-			text := fmt.Sprint(v.Health(&state.Channel{Board: &status.Board{Status: &store.Status{}, Health: h}}), verdict)
-			if slices.ContainsFunc([]string{"health.", "finding.", "compare.is", "%!"}, func(s string) bool { return strings.Contains(text, s) }) {
+			text := string(v.Render("health", v.Health(&state.Channel{Board: &status.Board{Status: &store.Status{}, Health: h}}))) + verdict
+			if lang == "en" && !strings.Contains(html.UnescapeString(text), h.String()) {
+				t.Errorf("got %s, want the words of the command: %s", text, h)
+			}
+			if slices.ContainsFunc([]string{"health.", "finding.", "compare.is", "%!", `lang="en"`}, func(s string) bool { return strings.Contains(text, s) }) {
 				t.Errorf("%s: %s", lang, text)
 			}
 		}
@@ -63,7 +66,7 @@ func testUsersLine(t *testing.T) {
 	for _, verdict := range []string{"", h.String()} {
 		account := &timeline.Timeline{Health: h, Verdict: message.Text(verdict), Users: timeline.Users{Text: message.Text("5 of 10 failed")}}
 		got := string(v.Render("health", v.Health(&state.Channel{Release: beginRelease(t, ""), Board: &status.Board{Health: h, Timeline: account}})))
-		if !strings.Contains(got, "Users:</strong> 5 of 10 failed") || strings.Contains(got, "is healthy") != (verdict != "") {
+		if !strings.Contains(got, "Users:</strong> 5 of 10 failed") || strings.Contains(got, "healthy after") != (verdict != "") {
 			t.Errorf("with the verdict %q: got %s", verdict, got)
 		}
 	}

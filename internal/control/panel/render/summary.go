@@ -33,6 +33,7 @@ type summaryView struct {
 	Reason                string
 	Health                HealthView
 	Cause                 *cause.Cause
+	CauseText             message.Message
 	IsSuspicion           bool              // Cause has stopped nothing
 	Gaps                  []message.Message // work that the release does not control
 	LastChanceWarning     string            // the warning that the old code is about to be replaced
@@ -113,9 +114,9 @@ func (v *Views) newSummary(k PageKey, c *state.Channel, op *state.Operation) sum
 	}
 	n.StatusText = v.Text("status." + n.Status)
 	if t := c.Timeline(); t != nil {
-		v.fillFromTimeline(&n, c.Release, t)
+		v.fillFromTimeline(&n, c, t)
 		v.addButtons(&n, c.Release, t)
-		n.Cause, n.IsSuspicion = cmp.Or(c.Release.Facts.Cause, t.Suspicion), t.Suspicion != nil
+		n.Cause, n.CauseText, n.IsSuspicion = cmp.Or(c.Release.Facts.Cause, t.Suspicion), t.CauseText, t.Suspicion != nil
 		for _, gap := range c.Release.Facts.Gaps {
 			n.Gaps = append(n.Gaps, gap.Text.Message)
 		}
@@ -137,14 +138,15 @@ func (v *Views) fillManualRelease(n *summaryView, ch *sdk.Channel) {
 }
 
 // fillFromTimeline fills in a release with a plan.
-func (v *Views) fillFromTimeline(n *summaryView, rec *record.Record, t *timeline.Timeline) {
+func (v *Views) fillFromTimeline(n *summaryView, c *state.Channel, t *timeline.Timeline) {
+	rec := c.Release
 	n.StatusText, n.Next = v.Translate(t.State), t.Next
 	for i := range n.ManualMoves {
 		n.ManualMoves[i].IsRecommended = n.ManualMoves[i].IsRecommended && t.Next.Command == ""
 	}
-	if !showsReasonAsVerdict(rec, t) {
-		reason := cmp.Or(rec.EventOfReason().Reason, t.Reason) // the page has its own words for a question
-		if rec.State.Status == record.Failed {                 // the reason for another status may come from an operator
+	if !showsReasonAsVerdict(c) {
+		reason := reasonOf(rec)
+		if rec.State.Status == record.Failed { // the reason for another status may come from an operator
 			reason = reader.Stored(reason)
 		}
 		n.Reason = v.Translate(reason)
@@ -234,16 +236,8 @@ func newColorView(c *state.Channel, color sdk.Color) colorView {
 	}
 	out.Versions = describeVersions(c.Board.Processes, color)
 	for _, cert := range c.Board.Certificates {
-		switch {
-		case cert.Color != color:
-		case cert.Revoked != nil:
-			out.Certificate = "revoked"
-		case !cert.Drained:
-			out.Certificate = "forced"
-		case cert.RemainingWork() != "":
-			out.Certificate = "working"
-		default:
-			out.Certificate = "drained"
+		if cert.Color == color {
+			out.Certificate = cert.State()
 		}
 	}
 	return out

@@ -25,7 +25,9 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/response"
 	"github.com/bluegreen-go/bluegreen/internal/control/status/timeline"
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/control/verdict/baseline"
 	"github.com/bluegreen-go/bluegreen/internal/input/value"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/message/secret"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -37,6 +39,8 @@ const notifyFlushTimeout = 10 * time.Second
 type Notifier struct {
 	// Commands has the receivers with variables that may get messages.
 	Commands *given.Set
+	// Lease has what the runner has measured since the last change of the release. It may be nil.
+	Lease *lease.Lease
 
 	client               recordstore.Client
 	panelURL             string // the default of [plan.Notify.Panel]
@@ -61,7 +65,7 @@ const adviceTimeout = 2 * time.Second
 func (n *Notifier) timeline(ctx context.Context, rec *record.Record, needsProcesses bool) *timeline.Timeline {
 	ctx, cancel := context.WithTimeout(ctx, adviceTimeout)
 	defer cancel()
-	in := timeline.Input{Now: time.Now()}
+	in := timeline.Input{Now: time.Now(), Tally: n.measurement(rec).Tally}
 	if needsProcesses {
 		in.Status, _ = n.client.Store.Status(ctx, rec.Channel)
 	} else if rec.Step().Phase == plan.Balancing { // only the rules show whether the last watch has begun
@@ -70,6 +74,32 @@ func (n *Notifier) timeline(ctx context.Context, rec *record.Record, needsProces
 		}
 	}
 	return timeline.Of(rec, in)
+}
+
+func (n *Notifier) measurement(rec *record.Record) lease.Measurement {
+	if n.Lease == nil {
+		return lease.Measurement{}
+	}
+	return n.Lease.MeasurementOf(rec)
+}
+
+// lastVerdict returns the verdict for the last change. The input of an operator stores none, so the log may have a much
+// older one than the runner.
+func (n *Notifier) lastVerdict(rec *record.Record) message.Message {
+	m := n.measurement(rec)
+	if h := m.FreshVerdict(rec, time.Now()); h != nil && h.New == rec.First() && slices.Contains(record.OperatorInputs, rec.Log[len(rec.Log)-1].Input) {
+		return cmp.Or(m.Harm, h.Message())
+	}
+	return rec.LastVerdict()
+}
+
+// describeCost returns the requests that have failed in the release; "" if none has, or if the verdict has them.
+func describeCost(t *timeline.Timeline, health string) string {
+	cost := baseline.Tally{Ended: t.Users.Requests, Failed: t.Users.Failed}.DescribeFailures().String()
+	if t.Users.Failed == 0 || strings.Contains(health, cost) {
+		return ""
+	}
+	return cost
 }
 
 // open opens the sender once, and reports whether the plan has receivers.
@@ -107,7 +137,7 @@ func (n *Notifier) Changes(ctx context.Context, rec *record.Record) {
 		}
 		n.lastNotifiedRevision = c.Revision
 		next := rec.Step().String()
-		health := rec.LastVerdict()
+		health := n.lastVerdict(rec)
 		if i+1 < len(rec.Log) {
 			next = rec.Log[i+1].Step
 			health = record.LastVerdictIn(rec.Log[:i+1])
@@ -124,6 +154,7 @@ func (n *Notifier) Changes(ctx context.Context, rec *record.Record) {
 		for _, m := range messages {
 			addTimeline(&m, rec, c, t)
 			m.Health = health.String()
+			m.Users = describeCost(t, m.Health)
 			m.IsLastChanceToAbort = c.IsLastChanceToAbort
 			m.DeadLetters = rec.DeadLetterText()
 			if c.Status == record.Aborted {
@@ -187,13 +218,16 @@ func addCause(m *notify.Message, rec *record.Record) {
 	for _, e := range c.Examples {
 		lines = append(lines, strings.ReplaceAll(e.String(), "\n", " "))
 	}
-	m.Cause, m.Examples = c.Text().String(), strings.Join(lines, "\n")
+	m.Cause, m.Examples = rec.CauseText().String(), strings.Join(lines, "\n")
 }
 
 // verdictText returns the end of a message's text: what an operator must know before the next decision.
 func verdictText(m notify.Message) (text string) {
 	if m.Health != "" && !strings.Contains(m.Why, m.Health) {
 		text += "; health: " + m.Health
+	}
+	if m.Users != "" {
+		text += "; users: " + m.Users
 	}
 	if m.DeadLetters != "" {
 		text += "; dead letters: " + m.DeadLetters

@@ -1,5 +1,5 @@
 // Package lease knows which runners of a release are alive, and which one deploys. Runners write heartbeats, what
-// they wait for, and their claim of a deployment into one document.
+// they wait for, their verdict, and their claim of a deployment into one document.
 package lease
 
 import (
@@ -57,6 +57,8 @@ type List struct {
 	WaitMessage message.Coded `yaml:"waitMessage,omitempty"`
 	// Blocked has the blockers of the present step in JSON; see [List.BlockedAt].
 	Blocked string `yaml:"blocked,omitempty"`
+	// Measurement has the verdict and the counts of the runners; see [List.MeasurementOf]. Runners of earlier versions drop it.
+	Measurement string `yaml:"measurement,omitempty"`
 }
 
 // restoreWaitCode gives the newest wait its code. The document has one code for all heartbeats.
@@ -114,6 +116,7 @@ type Lease struct {
 	waits       waits
 	storedWaits timeline.Blocked // of the last heartbeat
 	renewedAt   time.Time
+	measurement Measurement
 }
 
 // New returns a lease. It writes nothing.
@@ -208,6 +211,7 @@ func (l *Lease) renewHeartbeat(d *List) {
 	}
 	l.storedWaits, l.renewedAt = l.waits.blocked(now), now
 	d.setBlocked(h, l.storedWaits)
+	d.setMeasurement(l.measurement)
 	d.Runners = append(d.Runners, h)
 }
 

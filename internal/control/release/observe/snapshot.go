@@ -333,6 +333,21 @@ func (o *Observer) need(state monitor.State) verdict.Need {
 // Verdict returns the last answer about the new code.
 func (o *Observer) Verdict() verdict.Answer { return o.verdict }
 
+// Health returns the present verdict; nil if the gates have none. Of several gates, it selects the first that fails, or
+// else the one with the most findings.
+func (o *Observer) Health() (h *verdict.Health) {
+	for _, g := range o.comparing {
+		switch a := g.answer; {
+		case a == nil || a.Health == nil:
+		case a.Verdict == verdict.Fails:
+			return a.Health
+		case h == nil || len(a.Health.Findings) > len(h.Findings):
+			h = a.Health
+		}
+	}
+	return h
+}
+
 // HoldEnd returns the time at which the hold of the step ends, as far as it is known now. An automatic
 // hold lasts until all gates have enough evidence.
 func (o *Observer) HoldEnd() time.Time {

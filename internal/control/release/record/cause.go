@@ -1,10 +1,13 @@
 package record
 
 import (
+	"cmp"
+
 	"github.com/bluegreen-go/bluegreen/internal/control/fleet/counts"
 	"github.com/bluegreen-go/bluegreen/internal/control/verdict"
 	"github.com/bluegreen-go/bluegreen/internal/control/verdict/cause"
 	"github.com/bluegreen-go/bluegreen/internal/control/verdict/compare"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/report/outcome"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -16,6 +19,11 @@ func (r *Record) RecordCause(table counts.Table, h *verdict.Health) {
 		suspect = suspectOf(h.Findings[0])
 	}
 	r.Facts.Cause = r.findCause(table, suspect)
+}
+
+// CauseText describes [Facts.Cause], without the figures that the reason for the stop has. It is zero without a cause.
+func (r *Record) CauseText() message.Message {
+	return r.Facts.Cause.TextNextTo(cmp.Or(ReasonToGoBack(r.Log), r.Reason()))
 }
 
 // suspectOf returns where the search for the cause of a finding begins.

@@ -5,11 +5,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/control/plan"
-	"github.com/bluegreen-go/bluegreen/internal/control/response"
 	"github.com/bluegreen-go/bluegreen/internal/control/verdict"
-	"github.com/bluegreen-go/bluegreen/internal/control/verdict/baseline"
-	"github.com/bluegreen-go/bluegreen/internal/control/verdict/finding"
-	"github.com/bluegreen-go/bluegreen/internal/control/verdict/measure"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -75,25 +71,9 @@ func (r *Record) Trial(ch *sdk.Channel, reports []sdk.Report, now time.Time) (ve
 	return t, step.Phase == plan.Ramping && step.Kind != plan.Open || step.Phase == plan.Verifying
 }
 
-// Harm says how users fare clearly worse than before the release, apart from the trouble of services that have
-// nothing to do with it. It returns "" if they do not, or if the release has no baseline or is over. The record may be nil.
-func (r *Record) Harm(ch *sdk.Channel, reports []sdk.Report, now time.Time) string {
-	rec := r
-	if r == nil || rec.WatchPhase() == response.Unwatched || len(rec.Watch().Baseline) == 0 {
-		return ""
-	}
-	leading := measure.LeadingColor(rec.Watch().State, rec.WatchPhase(), rec.First())
-	return measure.HarmText(rec.Welfare(ch, reports, baseline.Read(ch, reports, now), leading).First(finding.Harm)).String()
-}
-
 // Baseline returns the requests that a service had on both colours before the first drain. The service "" stands
 // for the requests of customers. Only Rate, Failed and P50 are set; Rate is 0 if there is no baseline.
 func (r *Record) Baseline(service string) verdict.Load {
 	l := r.Watch().Baseline.OfService(service)
 	return verdict.Load{Rate: l.Rate, Failed: l.FailureRate(), P50: l.P50}
-}
-
-// IsReasonShownBy reports whether the present verdict says what [State.Why] says, with newer figures. h may be nil.
-func (r *Record) IsReasonShownBy(h *verdict.Health) bool {
-	return h != nil && r.IsReasonAVerdict() && (h.State == verdict.Worse || h.State == verdict.Different && r.State.IsAsking)
 }

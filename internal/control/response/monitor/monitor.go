@@ -77,9 +77,7 @@ func (s State) WithMeasurementsOf(known State) State {
 	s.Skipped = s.Skipped.With(known.Skipped...)
 	s.Told.LostRuns = s.Told.LostRuns || known.Told.LostRuns
 	s.Baseline = s.Baseline.Fill(known.Baseline)
-	if known.Tally.Until > s.Tally.Until {
-		s.Tally = known.Tally
-	}
+	s.Tally = s.Tally.Newer(known.Tally)
 	return s
 }
 

@@ -24,10 +24,11 @@ type account struct {
 
 	rec    *record.Record
 	plan   *plan.Plan
-	watch  monitor.State // with the present traffic
+	watch  monitor.State // with the present traffic and tally
 	rules  *sdk.Channel  // nil: unknown
 	table  counts.Table
 	counts baseline.Counts
+	hasGap bool // the tally lacks a time without a runner
 }
 
 func newAccount(rec *record.Record, in Input) *account {
@@ -36,6 +37,13 @@ func newAccount(rec *record.Record, in Input) *account {
 	if in.Status != nil && !rec.State.Over() {
 		a.rules = in.Status.Channel
 		a.counts = baseline.Sum(a.rules, a.table, a.Now)
+	}
+	if !rec.State.Over() {
+		a.watch.Tally = a.watch.Tally.Newer(in.Tally)
+	}
+	a.hasGap = in.IsUnattended && a.watch.Tally.MissesRequestsBefore(a.counts)
+	if a.watch.Tally.Until > 0 { // otherwise no runner has counted, and the reports have only the end of the release
+		a.watch.Tally = a.watch.Tally.Add(a.counts)
 	}
 	a.watch.Traffic = cmp.Or(a.watch.Traffic, a.counts.Traffic(), a.counts.ReportedTraffic())
 	for _, rate := range in.Traffic {
@@ -67,7 +75,11 @@ func Of(rec *record.Record, in Input) *Timeline {
 	// Advice and verdicts depend only on the harm that the release may have caused.
 	users, bystanders := a.users()
 	t := &Timeline{
-		State: describeState(rec.State), Reason: rec.Reason(), Users: withBystanders(users, bystanders), Events: history(rec), LastChance: lastChance(rec),
+		State: describeState(rec.State), Reason: rec.Reason(), Events: history(rec), LastChance: lastChance(rec),
+		Users: a.withCost(withBystanders(users, bystanders)), Cost: a.withLimitsOfCount(a.watch.Tally.Message(a.watch.Baseline)),
+	}
+	if users.State == Worse && a.rules != nil {
+		t.Harm = users.Text
 	}
 	t.Steps, t.StepCount = a.numberedSteps()
 	if a.rules != nil {
@@ -88,6 +100,7 @@ func Of(rec *record.Record, in Input) *Timeline {
 		}
 	}
 	a.addVerdict(t, users)
+	t.CauseText = cmp.Or(rec.CauseText(), t.Suspicion.TextNextTo(t.Verdict))
 	t.Services = a.services(t.Health, users)
 	return t
 }
@@ -147,12 +160,13 @@ func (a *account) addVerdict(t *Timeline, users Users) {
 		t.Health = withoutHealthy(a.Health)
 	}
 	hasFindings := a.Health != nil && len(a.Health.Findings) > 0
-	isOutdated := state.ReturnsFirstColor() || state.IsRollback() || a.rec.IsReasonAVerdict()
 	switch {
-	case isOutdated, isInDoubt && !hasFindings:
+	case a.isVerdictOutdated(), isInDoubt && !hasFindings:
 		return
 	case a.Health != nil && !state.Over():
-		t.Verdict = a.Health.Message()
+		if !strings.Contains(t.Reason.String(), a.Health.String()) {
+			t.Verdict = a.JudgedBy.Describe(a.Health)
+		}
 		if hasFindings && a.rec.Facts.Cause == nil {
 			t.Suspicion = a.rec.CauseOf(a.Health.Findings[0], a.table)
 		}
@@ -163,4 +177,9 @@ func (a *account) addVerdict(t *Timeline, users Users) {
 	if strings.Contains(t.Reason.String(), t.Verdict.String()) {
 		t.Verdict = message.Message{}
 	}
+}
+
+// isVerdictOutdated reports whether the release has turned back, or has stopped with a verdict as its reason.
+func (a *account) isVerdictOutdated() bool {
+	return a.rec.State.ReturnsFirstColor() || a.rec.State.IsRollback() || a.rec.IsReasonAVerdict()
 }

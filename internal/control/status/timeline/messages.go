@@ -102,7 +102,12 @@ var (
 	usersUnproven         = message.Declare("timeline.users.unproven", "possibly worse, because the last watch has not yet shown that the harm has ended: %s")
 	usersUnwatched        = message.Declare("timeline.users.unwatched", "no gate watches any more")
 	usersUnknown          = message.Declare("timeline.users.unknown", "unknown: too few recent requests were reported")
+	usersRecovered        = message.Declare("timeline.users.recovered", "%s; now %s")
+	usersCountedUntil     = message.Declare("timeline.users.counted-until", "%s, counted until %s")
+	usersWithGap          = message.Declare("timeline.users.gap", "%s, without some that no runner has counted")
 )
+
+var verdictByReports = message.Declare("timeline.verdict.by-reports", "judged from the reports, because no runner has a fresh verdict")
 
 // Reasons for the next action.
 var (

@@ -13,6 +13,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/plan"
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
 	"github.com/bluegreen-go/bluegreen/internal/control/verdict"
+	"github.com/bluegreen-go/bluegreen/internal/control/verdict/baseline"
 	"github.com/bluegreen-go/bluegreen/internal/control/verdict/cause"
 	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -24,6 +25,10 @@ type Input struct {
 	Status  *store.Status
 	Reports []sdk.Report
 	Health  *verdict.Health // the present comparison of the colours
+	// JudgedBy is the source of Health.
+	JudgedBy Source
+	// Tally has the requests that the runners have counted. The record has an older count.
+	Tally baseline.Tally
 	// Traffic has the requests a second of each service. Without it, the reports and the record say how many there are.
 	Traffic map[string]float64
 	// Deployment is the time of one deployment in the last release. It applies until the release has measured its own.
@@ -31,7 +36,7 @@ type Input struct {
 	// Wait is a wait of the runner with a known end, and WaitLeft the time until then.
 	Wait     message.Message
 	WaitLeft time.Duration
-	// Blocked is the result of release.Runner.Blocked.
+	// Blocked is what the runner has stored with its heartbeat.
 	Blocked Blocked
 	// IsUnattended means that no process runs the release.
 	IsUnattended bool
@@ -62,6 +67,10 @@ type Timeline struct {
 	Share   sdk.PerColor[int]
 	Traffic message.Message
 	Users   Users
+	// Cost counts the requests that have failed in the release, next to those of the baseline; zero without requests.
+	Cost message.Message
+	// Harm says how users fare clearly worse than before the release, apart from the trouble of bystanders; zero if they do not.
+	Harm message.Message
 	// Services says from which version to which each service goes, and how it does.
 	Services Services
 	// Verdict is the verdict on the new code. It is zero if Reason has it, or if it is outdated or would mislead.
@@ -71,6 +80,8 @@ type Timeline struct {
 	// Suspicion is the operation behind the first finding of Health, with some of its requests. It is nil without a
 	// finding, and if the record has the cause of a stop.
 	Suspicion *cause.Cause
+	// CauseText describes the cause of a stop, or else Suspicion. It repeats no figures of Reason or Verdict.
+	CauseText message.Message
 
 	// Next is what an operator should do; zero if the release needs none. Others has the other possible commands.
 	Next   Action
@@ -130,8 +141,11 @@ const (
 
 // Users says how users fare, against the time before the release. It includes the trouble of bystanders.
 type Users struct {
-	State Welfare
-	Text  message.Message // zero if the release has not counted any request
+	State Welfare         `json:"state,omitempty"`
+	Text  message.Message `json:"text,omitzero"` // zero if the release has not counted any request
+	// Failed is the part of Requests that has failed. Both are estimates for the whole release, up to the newest reports.
+	Failed   int64 `json:"failed"`
+	Requests int64 `json:"requests"`
 }
 
 // Suffer reports whether users fare worse, with or without proof.
@@ -146,7 +160,26 @@ const (
 	AsBefore Welfare = "as-before"
 	InDoubt  Welfare = "in-doubt" // something looks worse, but it may be a short burst
 	Worse    Welfare = "worse"
+	// Recovered means that users fare as before, because a release that has harmed them is going back.
+	Recovered Welfare = "recovered"
 )
+
+// Source says where a verdict comes from.
+type Source string
+
+// The values of Source.
+const (
+	ByRunner  Source = "runner"  // it is the verdict on which the runner acts
+	ByReports Source = "reports" // no runner has stored a fresh one, so the display has judged the reports itself
+)
+
+// Describe returns the text of a verdict from this source.
+func (s Source) Describe(h *verdict.Health) message.Message {
+	if s == ByReports {
+		return message.Join(h.Message(), verdictByReports.New())
+	}
+	return h.Message()
+}
 
 // Action is a command for an operator.
 type Action struct {

@@ -10,6 +10,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/plan"
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/control/verdict"
+	"github.com/bluegreen-go/bluegreen/internal/control/verdict/baseline"
+	"github.com/bluegreen-go/bluegreen/internal/control/verdict/cause"
 	"github.com/bluegreen-go/bluegreen/internal/control/verdict/finding"
 	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -23,7 +25,7 @@ func (a *account) users() (users Users, bystanders message.Message) {
 	serving := slices.DeleteFunc(slices.Clone(sdk.Colors[:]), a.isIdle)
 	found := a.rec.Welfare(a.rules, a.Reports, a.counts, serving...)
 	bystanders = describeFindings(found, finding.BystanderHarm)
-	harm := cmp.Or(describeFindings(found, finding.Harm), found.First(finding.LostRuns).Text)
+	harm := cmp.Or(describeFindings(a.withoutRepeatedFigures(found, serving), finding.Harm), found.First(finding.LostRuns).Text)
 	isLasting := slices.ContainsFunc(found, func(f finding.Finding) bool {
 		return f.IsCertain() && (f.Kind == finding.Harm || f.Kind == finding.LostRuns)
 	})
@@ -34,6 +36,69 @@ func (a *account) users() (users Users, bystanders message.Message) {
 		return Users{State: InDoubt, Text: usersInDoubt.New(harm)}, bystanders
 	}
 	return a.usersWithoutHarm(serving), bystanders
+}
+
+// withoutRepeatedFigures replaces the failures of a service on the new code by those of whole requests, if the verdict or the
+// reason has figures for them. Each counts another time, so a display would have two figures for one fact.
+func (a *account) withoutRepeatedFigures(found finding.List, serving []sdk.Color) finding.List {
+	stated, color := a.rec.Reason(), a.rec.First()
+	if h := a.Health; h != nil && len(h.Findings) > 0 && !a.isVerdictOutdated() {
+		stated, color = h.Message(), h.New
+	}
+	i := slices.IndexFunc(found, func(f finding.Finding) bool {
+		return f.Kind == finding.Harm && f.Symptom == finding.Failures && f.Color == color && cause.HasFiguresOf(stated, f.Service)
+	})
+	if i < 0 {
+		return found
+	}
+	if recent := a.counts.Sample(time.Time{}, serving...).Users(); recent.Failed > 0 { // otherwise callers hide the failures
+		found = slices.Clone(found)
+		found[i].Text = a.describeRecent(recent)
+	}
+	return found
+}
+
+// describeRecent returns the newest requests next to those of the baseline.
+func (a *account) describeRecent(recent baseline.Level) message.Message {
+	usual := a.watch.Baseline.Of(recent.Subject)
+	figures := usersFigures.New(recent.Failed, recent.Ended)
+	if usual.Ended > 0 {
+		figures = usersFiguresAndBefore.New(figures, usual.Failed, usual.Ended)
+	}
+	return message.Join(figures, recent.DescribeLeft(usual))
+}
+
+// withCost adds the requests that have failed in the whole release. On the way back they come first: the newest requests
+// alone would hide what the release has done.
+func (a *account) withCost(u Users) Users {
+	tally, state := a.watch.Tally, a.rec.State
+	u.Failed, u.Requests = tally.Failed, tally.Ended
+	cost := a.withLimitsOfCount(tally.DescribeFailures())
+	isGoingBack := state.Status == record.Aborting || state.Status == record.Aborted || state.ReturnsFirstColor() || state.IsRollback()
+	switch {
+	case a.rules == nil, tally.Ended == 0: // the text of the record has the cost
+	case isGoingBack:
+		u.Text = usersRecovered.New(cost, u.Text)
+		if u.State == AsBefore && (tally.Failed > 0 || a.rec.Conviction() != "") {
+			u.State = Recovered
+		}
+	case tally.Failed > 0:
+		u.Text = message.Join(u.Text, cost)
+	}
+	return u
+}
+
+// withLimitsOfCount says which requests a text about the tally lacks.
+func (a *account) withLimitsOfCount(cost message.Message) message.Message {
+	switch {
+	case cost.IsZero(), a.rec.State.Over():
+		return cost
+	case a.rules == nil:
+		return usersCountedUntil.New(cost, message.Stamp(a.watch.Tally.Until.Time()))
+	case a.hasGap:
+		return usersWithGap.New(cost)
+	}
+	return cost
 }
 
 // describeFindings returns the figures of the findings of a kind, with the certain ones first.
@@ -51,11 +116,7 @@ func describeFindings(found finding.List, kind finding.Kind) (text message.Messa
 func (a *account) usersWithoutHarm(serving []sdk.Color) Users {
 	recent := a.counts.Sample(time.Time{}, serving...).Users()
 	usual := a.watch.Baseline.Of(recent.Subject)
-	figures := usersFigures.New(recent.Failed, recent.Ended)
-	if usual.Ended > 0 {
-		figures = usersFiguresAndBefore.New(figures, usual.Failed, usual.Ended)
-	}
-	figures = message.Join(figures, recent.DescribeLeft(usual))
+	figures := a.describeRecent(recent)
 	suspectsRelease := a.Health != nil && slices.Contains(serving, a.Health.New) &&
 		slices.ContainsFunc(a.Health.Findings, func(f verdict.Finding) bool { return !f.IsOfBystander })
 	switch {
@@ -99,7 +160,7 @@ func (a *account) lacksReports() bool {
 
 // usersByRecord returns what the runner has stored with its last change.
 func (a *account) usersByRecord() (u Users) {
-	u.Text = message.Join(a.watch.Tally.Message(a.watch.Baseline), a.watch.Skipped.Message())
+	u.Text = message.Join(a.withLimitsOfCount(a.watch.Tally.Message(a.watch.Baseline)), a.watch.Skipped.Message())
 	if !a.watch.Harm.IsZero() {
 		u.State = Worse
 		u.Text = message.Join(a.watch.Harm, u.Text)

@@ -32,6 +32,19 @@ func (t Tally) Add(c Counts) Tally {
 	return t
 }
 
+// Newer returns the one of two tallies of a release that has counted up to the later time.
+func (t Tally) Newer(other Tally) Tally {
+	if other.Until > t.Until {
+		return other
+	}
+	return t
+}
+
+// MissesRequestsBefore reports whether the reports begin only after the tally has ended.
+func (t Tally) MissesRequestsBefore(c Counts) bool {
+	return t.Until > 0 && len(c.entries) > 0 && c.firstSlot > t.Until
+}
+
 var (
 	textTally  = message.Declare("harm.tally", "%d of %d requests failed in the release (estimated)")
 	textBefore = message.Declare("harm.tally-before", "%s, and %d of %d in the baseline")
@@ -43,9 +56,12 @@ func (t Tally) Message(baseline Sample) message.Message {
 	if t.Ended == 0 {
 		return message.Message{}
 	}
-	text, usual := textTally.New(t.Failed, t.Ended), baseline.Of(wholeRequests)
+	text, usual := t.DescribeFailures(), baseline.Of(wholeRequests)
 	if usual.Ended > 0 {
 		text = textBefore.New(text, usual.Failed, usual.Ended)
 	}
 	return message.Join(text, Level{Ended: t.Ended, Left: t.Left}.DescribeLeft(usual))
 }
+
+// DescribeFailures returns the failed requests alone.
+func (t Tally) DescribeFailures() message.Message { return textTally.New(t.Failed, t.Ended) }

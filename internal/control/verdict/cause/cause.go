@@ -5,6 +5,7 @@
 package cause
 
 import (
+	"slices"
 	"strings"
 	"time"
 
@@ -69,6 +70,11 @@ var (
 	textOther            = message.Declare("cause.other", "%s: no unusual failures in the finished work on %s")
 	textWithStatus       = message.Declare("cause.status", "%s; commonest status: %s")
 
+	textFails           = message.Declare("cause.fails", "%s fails on %s")
+	textFailsForCallers = message.Declare("cause.fails-for-callers", "%s fails on %s, as its callers see it")
+	textRejects         = message.Declare("cause.rejects", "%s answers with the status %s on %s")
+	textMisses          = message.Declare("cause.misses", "%s reports %s as not ok on %s")
+
 	textSampled   = message.Declare("cause.example.sampled", "%s UTC, %s on %s (pid %d), trace %s")
 	textUnsampled = message.Declare("cause.example.unsampled", "%s UTC, %s on %s (pid %d), unsampled trace %s")
 	textUntraced  = message.Declare("cause.example.untraced", "%s UTC, %s on %s (pid %d), log ID %s")
@@ -94,10 +100,45 @@ func (c *Cause) Text() message.Message {
 	default:
 		text = textOther.New(where, message.Color(c.Color))
 	}
+	return c.withStatus(text)
+}
+
+// TextNextTo is like [Cause.Text] for a display that also shows a finding of the gate. It leaves out the figures if that
+// finding has those of the service: the gate counts only the compared time, so the two would differ. c may be nil.
+func (c *Cause) TextNextTo(finding message.Message) message.Message {
+	if c == nil {
+		return message.Message{}
+	}
+	where, color := strings.TrimSpace(c.Service+" "+c.Operation), message.Color(c.Color)
+	switch {
+	case !HasFiguresOf(finding, c.Service):
+	case c.Symptom == Failed:
+		return c.withStatus(textFails.New(where, color))
+	case c.Symptom == FailedForCallers:
+		return c.withStatus(textFailsForCallers.New(where, color))
+	case c.Symptom == Rejected:
+		return textRejects.New(where, c.Status, color)
+	case c.Symptom == Missed:
+		return textMisses.New(where, c.Status, color)
+	}
+	return c.Text()
+}
+
+func (c *Cause) withStatus(text message.Message) message.Message {
 	if c.Status == "" {
 		return text
 	}
 	return textWithStatus.New(text, c.Status)
+}
+
+// HasFiguresOf reports whether a text includes a finding about a service. The first argument of a finding is the service,
+// with or without an operation, and the figures follow.
+func HasFiguresOf(text message.Message, service string) bool {
+	args := text.Whole().Args()
+	if len(args) > 1 && args[0].Code() == "" && strings.HasPrefix(args[0].String()+" ", service+" ") {
+		return true
+	}
+	return slices.ContainsFunc(args, func(arg message.Message) bool { return HasFiguresOf(arg, service) })
 }
 
 // Text returns the time, the process and the ID.

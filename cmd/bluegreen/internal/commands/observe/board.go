@@ -85,7 +85,7 @@ func writeBoard(out io.Writer, b *status.Board, isVerbose bool) {
 
 func writeManualRelease(out io.Writer, b *status.Board) {
 	if b.Health != nil {
-		printer.WriteFact(out, "health", b.Health.String())
+		printer.WriteFact(out, "health", b.Verdict().String())
 		printer.WriteFurtherFindings(out, b.Health)
 	}
 	fmt.Fprintln(out, "A manual release is in progress")
@@ -180,7 +180,7 @@ func writeColors(out io.Writer, st *store.Status, isShort bool) {
 	}
 	printer.WriteTable(out, rows)
 	for _, c := range st.Certificates {
-		if c.Revoked != nil || !c.Drained || c.RemainingWork() != "" {
+		if c.State() != "drained" {
 			printer.WriteCertificate(out, c, false)
 		}
 	}
@@ -209,11 +209,9 @@ func certificateState(st *store.Status, color sdk.Color) string {
 		switch {
 		case c.Color != color:
 		case c.Revoked != nil:
-			return "REVOKED"
-		case !c.Drained:
-			return "forced"
+			return strings.ToUpper(c.State())
 		default:
-			return "drained"
+			return c.State()
 		}
 	}
 	return "-"

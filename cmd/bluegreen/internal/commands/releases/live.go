@@ -72,6 +72,9 @@ func (v *liveView) describe(ctx context.Context, isTerminal bool) string {
 		text.WriteString("\n")
 		printer.WriteFact(&text, "until", printer.FormatUntil(t))
 		printer.WriteBlocked(&text, v.board.Release.Channel, t.Blocked)
+		if t.Suspicion != nil { // the verdict has its figures
+			printer.WriteFact(&text, "health", t.Verdict.String())
+		}
 		printer.WriteSuspicion(&text, t)
 		printer.WriteFact(&text, "time left", printer.FormatTimeLeft(t))
 	}
