@@ -61,7 +61,7 @@ func (p *process) callService(ctx context.Context, r *request, service string) b
 
 // ledger is what the clients have seen.
 type ledger struct {
-	failed int             // while their clients waited
+	failed []time.Time     // when each request failed while its client waited
 	left   []time.Duration // when each client gave up
 }
 
@@ -105,8 +105,8 @@ func (j *judge) checkLedger() {
 	lastChange := rec.Log[len(rec.Log)-1].At.Sub(w.appliedAt)
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	if failed, _ := numberIn(users, toldFailures); failed > j.ledger.failed {
-		j.breaks(truthful, "%d requests have failed, but it shows %q", j.ledger.failed, users)
+	if failed, _ := numberIn(users, toldFailures); failed > len(j.ledger.failed) {
+		j.breaks(truthful, "%d requests have failed, but it shows %q", len(j.ledger.failed), users)
 	}
 	least, most := j.ledger.leftBetween(tallyLead, lastChange-tallyLag), j.ledger.leftBetween(0, w.elapsed())
 	left, isTold := numberIn(users, toldLeaving)

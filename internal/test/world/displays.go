@@ -62,11 +62,19 @@ func (w *world) readPanel(ctx context.Context) {
 		request.Header.Set("Accept-Language", language)
 		panel.ServeHTTP(page, request)
 		w.logf("$ bluegreen panel (%s)", language)
-		summary := englishStart.ReplaceAllString(summaryPattern.FindString(page.Body.String()), "[en] ")
-		for _, block := range blockEnd.Split(strings.TrimSuffix(summary, `<div class="do"`), -1) {
-			if words := strings.Fields(html.UnescapeString(tag.ReplaceAllString(block, ""))); len(words) > 0 {
-				w.logf("    panel%s%d: %s", link.path, i, strings.Join(words, " "))
-			}
+		for _, line := range summaryOfPage(page.Body.String()) {
+			w.logf("    panel%s%d: %s", link.path, i, line)
 		}
 	}
+}
+
+// summaryOfPage returns the text in the first card of a release's page, with one line for each block.
+func summaryOfPage(page string) (lines []string) {
+	summary := englishStart.ReplaceAllString(summaryPattern.FindString(page), "[en] ")
+	for _, block := range blockEnd.Split(strings.TrimSuffix(summary, `<div class="do"`), -1) {
+		if words := strings.Fields(html.UnescapeString(tag.ReplaceAllString(block, ""))); len(words) > 0 {
+			lines = append(lines, strings.Join(words, " "))
+		}
+	}
+	return lines
 }

@@ -116,6 +116,7 @@ func (j *judge) finish() (r Result) {
 		r = j.counts
 		r.Work = maps.Clone(r.Work)
 		r.Deployments = slices.Clone(r.Deployments)
+		r.Failures = slices.Clone(j.ledger.failed)
 	})
 	withLock(&j.findingsMu, func() { r.Misjudged = maps.Clone(j.misjudged) })
 	withLock(&j.findingsMu, func() { r.Broken, r.Notes = maps.Clone(j.broken), maps.Clone(j.notes) })

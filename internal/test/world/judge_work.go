@@ -126,7 +126,7 @@ func (j *judge) onResponse(r *request, isSuccess bool) {
 		j.ledger.left = append(j.ledger.left, j.world.elapsed())
 		isSuccess = !r.isHarmed.Load() // an impatient client is no fault of the system
 	} else if !isSuccess {
-		j.ledger.failed++
+		j.ledger.failed = append(j.ledger.failed, time.Now())
 	}
 	if j.counts.Requests++; !isSuccess {
 		j.counts.Failed++

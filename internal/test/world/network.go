@@ -90,7 +90,7 @@ func (simulatedNetwork) ListenAs(boot, _ string) (net.Listener, error) {
 	return nil, errDead
 }
 
-// RoundTrip serves the HTTP port of Nacos, and deploy.url.
+// RoundTrip serves the HTTP port of Nacos, deploy.url and the chat.
 func (simulatedNetwork) RoundTrip(in *http.Request) (*http.Response, error) {
 	w, out, err := current.Load(), httptest.NewRecorder(), error(errRefused)
 	switch in.URL.Hostname() {
@@ -98,6 +98,8 @@ func (simulatedNetwork) RoundTrip(in *http.Request) (*http.Response, error) {
 		err = w.nacos.serveHTTP(out, in)
 	case deployHost:
 		err = w.serveDeployment(out, in)
+	case chatHost:
+		err = w.serveChat(in)
 	}
 	if err != nil {
 		return nil, err

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/control/release/lease"
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 )
 
@@ -36,6 +37,7 @@ func (w *world) followAdvice() {
 		switch told := strings.Count(w.journalText(), "has a suspicion"); {
 		case told > suspicions:
 			suspicions = told
+			time.Sleep(lease.HeartbeatInterval + time.Second) // the next heartbeat has the suspicion
 			w.command("status", channelName)
 		case isDue && rec.State.Over():
 			w.command("report", channelName)

@@ -43,6 +43,9 @@ func (w *world) writePlan(version string) string {
 	if rare := w.rareServices(); len(rare) > 0 && !w.DeclaresNothing {
 		lines = append(lines, "gates: [{name: health, health: {expect: ["+strings.Join(rare, " untried, ")+" untried]}}]")
 	}
+	if w.RecordsViews {
+		lines = append(lines, "notify: [{url: http://"+chatHost+"/, format: json}]")
+	}
 	for _, work := range w.workloads {
 		lines = append(lines, work.planLines(version))
 	}

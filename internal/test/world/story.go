@@ -61,8 +61,10 @@ type Story struct {
 	Until  string                              // the story ends at this moment, if it has not ended before
 	// FollowsAdvice means that the operator types plan, status and report, and only those other commands that status advises.
 	FollowsAdvice bool
-	Shop          *Shop        // nil: a train has the services of train.go
-	Application   *Application // nil: the services and the users are those of the model
+	// RecordsViews fills [Result.Views] and [Result.Chat].
+	RecordsViews bool
+	Shop         *Shop        // nil: a train has the services of train.go
+	Application  *Application // nil: the services and the users are those of the model
 
 	observesWitness bool           // see [RunAndJudgeWitness]
 	window          *witnessWindow // of the run with a witness; nil in that run

@@ -19,6 +19,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/control/notify"
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/test/memnet"
 	"github.com/bluegreen-go/bluegreen/internal/test/replay"
@@ -49,6 +50,12 @@ type Result struct {
 	Broken   map[string]string        // the first example of each broken promise
 	Notes    map[string]string        // the same for what [Counts] limits, such as the need for a person
 	Journal  string                   // all events, publishes and output
+
+	// Views and Chat have what the displays have shown, see [Story.RecordsViews].
+	Views []View
+	Chat  []notify.Message
+	// Failures has the times at which requests have failed while their clients waited.
+	Failures []time.Time
 
 	Timelines int     // that the judge has checked
 	StoppedBy Stopper // the cause of the first stop
@@ -92,6 +99,7 @@ type world struct {
 	judge     judge
 	auditor   auditor
 	wishes    wishes
+	viewLog   viewLog
 	workloads []workload
 	broker    *broker // nil without the workload messages
 	feed      *feed   // nil without [Story.Feed]
@@ -208,6 +216,9 @@ func (w *world) run() Result {
 		footprints = w.releaseRepeatedly()
 	default:
 		w.tasks.Go(w.judge.watchTimeline)
+		if w.RecordsViews {
+			w.tasks.Go(w.recordViews)
+		}
 		w.tasks.Go(w.judge.watchMoves)
 		w.tasks.Go(w.judge.watchUndoneWork)
 		w.release()
@@ -217,6 +228,7 @@ func (w *world) run() Result {
 	time.Sleep(coolDownTime)
 	result := w.judge.finish()
 	result.Footprints = footprints
+	withLock(&w.viewLog.mu, func() { result.Views, result.Chat = w.viewLog.views, w.viewLog.chat })
 	withLock(&w.auditor.mu, func() { result.Audit = w.auditor.result })
 	end()
 	return result
