@@ -45,8 +45,10 @@ func mayUndoAShift(s *Snapshot, c *Channel) bool {
 	if c.NewColor == sdk.Neutral || c.NewColor != c.Release.Stable && c.Share.Of(c.NewColor) == 0 {
 		return false
 	}
-	return s.MayHaveNewCode == nil || c.Share.Blue != c.Share.Green ||
-		slices.ContainsFunc(s.Reports, func(r sdk.Report) bool { return s.MayHaveNewCode(r.Identity) })
+	if s.MayHaveNewCode == nil { // a release by hand, or lint
+		return c.IsActive() && (c.Release.Stable == sdk.Neutral || c.Release.Stable == c.NewColor)
+	}
+	return c.Share.Blue != c.Share.Green || slices.ContainsFunc(s.Reports, func(r sdk.Report) bool { return s.MayHaveNewCode(r.Identity) })
 }
 
 // reliesOn reports whether the release reads the reports of a process. A drained colour counts only when it is opened,

@@ -49,6 +49,7 @@ func TestOldSDKStopsAReleaseOnlyBeforeTrafficMoves(t *testing.T) {
 		"a shift from new code":        {"order", "0.8.0", Share, shiftToGreen(1, true), Warn},
 		"a shift from all to old code": {"order", "0.8.0", Share, shiftToGreen(0, true), Warn},
 		"a shift by hand":              {"order", "0.8.0", Share, func(_ *Snapshot, c *Channel) { c.NewColor = sdk.Green }, Warn},
+		"lint":                         {"order", "0.8.0", Lint, func(_ *Snapshot, c *Channel) { c.NewColor = c.Gray() }, Refuse},
 		"the way back":                 {"order", "0.8.0", Drain, func(s *Snapshot, _ *Channel) { s.IsWayBack = true }, Warn},
 		"--force":                      {"order", "0.8.0", Drain, func(s *Snapshot, _ *Channel) { s.Waivers = Forced }, Warn},
 	} {
