@@ -18,6 +18,8 @@ const (
 	// measuringTime is how long a process may need to report its traffic, after its start or a change of its channel.
 	// It measures for 30 s at a time, and keeps 30 s between a report and the first one with traffic.
 	measuringTime = 2 * time.Minute
+	// measuringWindow is the time that one measurement covers.
+	measuringWindow = 30 * time.Second
 )
 
 // Texts of [Forecast.Assumes].
@@ -44,6 +46,8 @@ func estimateTraffic(e Estate) (Estate, message.Message) {
 	var unmeasured, external []string
 	for _, service := range e.Channel().Services {
 		switch measured, measuring, guards := countMeasurements(e, service); {
+		case e.Traffic[service] > 0 && hasRateOfRelease(e, service):
+			e.Traffic[service] = cmp.Or(rateAfterRelease(e, service), e.Traffic[service])
 		case e.Traffic[service] > 0 && measured > 0:
 			e.Traffic[service] *= float64(measured+measuring) / float64(measured)
 		case e.Traffic[service] > 0, measured > 0:
@@ -87,6 +91,38 @@ func countMeasurements(e Estate, service string) (measured, measuring, guards in
 		}
 	}
 	return measured, measuring, guards
+}
+
+// isRateOfRelease reports whether a process has measured its traffic during a release. Its colour may then have had
+// all requests, or none.
+func isRateOfRelease(ch *sdk.Channel, r *sdk.Report) bool {
+	return ch.IsActive() || ch.Release.ID != "" && r.At.Before(ch.Publish.At.Add(measuringWindow))
+}
+
+func hasRateOfRelease(e Estate, service string) bool {
+	return slices.ContainsFunc(e.Reports, func(r sdk.Report) bool {
+		return r.Identity.Service == service && r.Traffic > 0 && isRateOfRelease(e.Channel(), &r)
+	})
+}
+
+// rateAfterRelease returns the rate of a service with measurements from a release. Together, those have all requests of
+// their time. Each later one stands for an equal part. To add both kinds would count requests twice.
+func rateAfterRelease(e Estate, service string) float64 {
+	var during, after, processes, measuredAfter float64
+	for i := range e.Reports {
+		r := &e.Reports[i]
+		isDrained := r.Identity.Color != sdk.Neutral && e.Channel().StageOf(r.Identity.Color) == sdk.Out
+		if r.Identity.Service != service || r.Identity.Lane != "" || r.Leaving || isDrained {
+			continue
+		}
+		processes++
+		if isRateOfRelease(e.Channel(), r) {
+			during += r.Traffic
+		} else if r.Traffic > 0 {
+			after, measuredAfter = after+r.Traffic, measuredAfter+1
+		}
+	}
+	return max(during, after*processes/max(1, measuredAfter))
 }
 
 func busiestRate(e Estate) (busiest float64) {

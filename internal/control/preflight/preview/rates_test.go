@@ -165,3 +165,30 @@ func TestWorkBeginsAtAStepThatIsNotSkipped(t *testing.T) {
 		t.Errorf("got %q, want %q", f.Work, want)
 	}
 }
+
+// The service has 20 requests a second. Green had all of them in the rollback, while blue got new processes.
+func TestForecastCountsRequestsOnceAfterARelease(t *testing.T) {
+	for name, tt := range map[string]struct {
+		blue, green       float64
+		blueAge, greenAge time.Duration // of the reports, after the last publish
+		isAborted         bool
+	}{
+		"blue still measures":    {green: 20},
+		"only blue has measured": {blue: 10, green: 20, blueAge: time.Minute},
+		"blue has a partial one": {blue: 3, green: 20, blueAge: time.Minute},
+		"both have measured":     {blue: 10, green: 10, blueAge: time.Hour, greenAge: time.Hour},
+		"a long balancing":       {blue: 10, green: 10},
+		"blue is drained":        {blue: 10, green: 20, isAborted: true},
+	} {
+		e := newShop([4]float64{tt.blue, tt.green})
+		ch := e.Channel()
+		ch.Release.ID, ch.Publish.At = "r1", e.Now
+		e.Reports[0].At, e.Reports[1].At = e.Now.Add(tt.blueAge), e.Now.Add(tt.greenAge)
+		if tt.isAborted {
+			ch.State, ch.Stage = sdk.Active, sdk.Both(sdk.Full).With(sdk.Blue, sdk.Out)
+		}
+		if got, _ := estimateTraffic(e); got.Traffic["order"] != 20 {
+			t.Errorf("%s: got %g requests a second, want 20", name, got.Traffic["order"])
+		}
+	}
+}
