@@ -117,10 +117,11 @@ func (c Client) ReadReports(ctx context.Context, channel string) (*sdk.Channel, 
 	return ch, reports
 }
 
-// Fenced returns the store with the record's fence and the limits of its plan.
+// Fenced returns the store with the record's fence and the limits of its plan. It publishes an operator's abort or rollback
+// in the name of that operator, whichever process runs the release.
 func (c Client) Fenced(rec *record.Record) *store.Store {
 	w := rec.ParsedPlan().Waits
-	opts := []store.Option{store.WithFence(rec.Revision), store.WithAuthor(c.Author), store.WithNote(rec.Release()), store.WithChangingServices(rec.AddedOrRemovedServices()...)}
+	opts := []store.Option{store.WithFence(rec.Revision), store.WithAuthor(cmp.Or(rec.TurnedBackBy(), c.Author)), store.WithNote(rec.Release()), store.WithChangingServices(rec.AddedOrRemovedServices()...)}
 	opts = append(opts, store.WithCourse(rec.Course()))
 	if rec.ParsedPlan().Replicas != nil {
 		opts = append(opts, store.WithReplicas(rec.ParsedPlan().Replicas))
