@@ -6,6 +6,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/outbound"
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/control/verdict/cause"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 )
 
 // Attempt is an earlier attempt of a release, in its [Report].
@@ -16,6 +17,8 @@ type Attempt struct {
 	Stopped record.Status `json:"stopped,omitempty"`
 	// Versions has the version that the attempt wanted for each changed service, as in "order 1.2".
 	Versions []string `json:"versions,omitempty"`
+	// Error is that of the attempt's last failed step, such as the output of its script; zero if Why has it.
+	Error message.Message `json:"error,omitzero"`
 	// Cause is the worst operation of the attempt; nil if none stands out.
 	Cause *cause.Cause `json:"cause,omitempty"`
 }
@@ -30,6 +33,14 @@ func (r *Report) AddAttempts(earlier []*record.Record) {
 		}
 		if rec.State.Why != "" { // the summary lacks the reason of a failed step
 			a.Why = rec.Reason().Redact(outbound.RedactURLs)
+		}
+		for _, c := range rec.Log { // a rollback or an abort replaces the reason
+			if c.Input == record.Fail {
+				a.Error = c.Why.Redact(outbound.RedactURLs)
+			}
+		}
+		if strings.Contains(a.Why.String(), a.Error.String()) {
+			a.Error = message.Message{}
 		}
 		for _, s := range own.Services.Rows {
 			if s.IsChanged {
@@ -46,6 +57,9 @@ func (r *Report) writeAttempts(m *markdownWriter) {
 		result, causes := ResultText(a.Summary), []string(nil)
 		if a.Stopped != "" {
 			result = string(a.Stopped) + ", then " + result
+		}
+		if !a.Error.IsZero() {
+			causes = append(causes, "a step failed: "+a.Error.String())
 		}
 		if a.Cause != nil {
 			causes = append(causes, a.Cause.TextNextTo(a.Why).String())
