@@ -96,6 +96,10 @@ func TestRowsOfVersionsChangeNothingElse(t *testing.T) {
 		return func(form url.Values) { form.Set("plan", strings.Replace(form.Get("plan"), old, replacement, 1)) }
 	}
 	set := func(name, value string) func(url.Values) { return func(form url.Values) { form.Set(name, value) } }
+	editRunningVersion := func(form url.Values) { // a changed row would replace the edit
+		form.Set("version:payment", "v1")
+		edit("payment: v1", "payment: a b")(form)
+	}
 	const plain = "apiVersion: bluegreen/v1\nchannel: checkout\nrelease: r1\nfirst: blue\n"
 	type testCase struct {
 		last   string
@@ -106,7 +110,7 @@ func TestRowsOfVersionsChangeNothingElse(t *testing.T) {
 		"another command":         {scriptedPlan, edit(`"true"`, `"false"`), http.StatusForbidden},
 		"another ramp":            {scriptedPlan, edit("[10]", "[90]"), http.StatusForbidden},
 		"another colour":          {scriptedPlan, set("color", "green"), http.StatusForbidden},
-		"a version in the text":   {plain + "deploy: {command: 'true', versions: {payment: v9}}", edit("v9", "a b"), http.StatusForbidden},
+		"a version in the text":   {plain + "deploy: {command: 'true', versions: {payment: v9}}", editRunningVersion, http.StatusForbidden},
 		"a plan without versions": {plain + "deploy: {command: 'true'}", edit("'true'", "'true', versions: {payment: v9}"), http.StatusForbidden},
 		"a command by an alias":   {plain + "note: &v other\ndeploy: {versions: {order: &v 'true'}, command: *v}", set("version:order", "v9"), http.StatusUnprocessableEntity},
 	}

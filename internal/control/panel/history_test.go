@@ -4,11 +4,17 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"regexp"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/control/panel/auth"
+	"github.com/bluegreen-go/bluegreen/internal/control/release"
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
+	"github.com/bluegreen-go/bluegreen/internal/test/memnet"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -74,5 +80,80 @@ facts: {config: [{namespace: public, group: SHOP, dataId: a.yaml, before: aa, af
 `)
 		e.awaitPoll()
 		wantContains(t, b.get("/channels/checkout"), "<strong>order</strong> changes configuration <code>public/SHOP/a.yaml</code>", "aa → bb")
+	})
+}
+
+func TestRepeatedNameIsNotSuggestedAndHasItsOwnReport(t *testing.T) {
+	withPanel(t, func(t *testing.T, e *testPanel, b *browser) {
+		suggested := parseBeginForm(t, b.get(beginPath)).Get("release")
+		for i, name := range []string{suggested, "own", suggested, "other"} {
+			time.Sleep(time.Second)
+			e.completeRelease(strings.Replace(planWithoutCommands, "r1", name, 1) + fmt.Sprintln("note: number", i))
+		}
+		if got := parseBeginForm(t, b.get(beginPath)).Get("release"); got <= suggested {
+			t.Errorf("got the suggestion %s, want one after %s", got, suggested)
+		}
+		links := regexp.MustCompile(`href="([^"]+)" data-testid="report-`).FindAllStringSubmatch(b.get("/channels/checkout/history"), -1)
+		if len(links) != 4 {
+			t.Fatalf("got %d links, want 4", len(links))
+		}
+		for i, link := range links {
+			wantContains(t, b.get(link[1]), fmt.Sprint("number ", 3-i))
+		}
+	})
+}
+
+func TestHistorySaysWhoRolledBack(t *testing.T) {
+	memnet.Test(t, func(t *testing.T) {
+		with, secrets := newTokens(t)
+		e := newTestPanel(t, with, WithRuns(release.WithAuthor("root@host")))
+		b := e.browser()
+		b.signIn(secrets[auth.Operator])
+		text := strings.Replace(planWithoutCommands, "manual: true", "manual: true, versions: {order: v2}", 1)
+		e.changeReleaseState(e.storeAbortedRelease(text, record.Abort), func(s *record.State) { s.At, s.Deployed = 1, false })
+		before := e.channelRevision()
+		e.clickReleaseButton(b, record.Rollback)
+		page := b.get("/channels/checkout/history")
+		wantContains(t, page, `rolled back <span class="dim">by the-operator`, `"Begun by">ann<`, "order v1 → v2", "until <time", `"Failed requests"`)
+		entries, err := e.store.History(t.Context(), "checkout")
+		if err != nil || e.channelRevision() == before {
+			t.Fatalf("the rollback has published nothing: %v", err)
+		}
+		for _, entry := range entries {
+			if entry.Revision > before && entry.By != "the-operator" {
+				t.Errorf("revision %d is by %s, want the operator of the rollback", entry.Revision, entry.By)
+			}
+		}
+	})
+}
+
+func TestReleaseByHandIsTheLastOne(t *testing.T) {
+	withPanel(t, func(t *testing.T, e *testPanel, b *browser) {
+		e.storeCompletedRelease()
+		if _, err := e.store.Activate(t.Context(), "checkout", sdk.Release{ID: "manual-7"}); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := e.store.Finish(t.Context(), "checkout"); err != nil {
+			t.Fatal(err)
+		}
+		e.awaitPoll()
+		for _, path := range []string{"/", "/channels/checkout"} {
+			page := b.get(path)
+			wantContains(t, page, "manual-7", "finished by hand")
+			wantLacks(t, page, "r1", "say-rollback", "All processes have the new code")
+		}
+	})
+}
+
+func TestReportHasTheErrorOfAnEarlierAttempt(t *testing.T) {
+	withPanel(t, func(t *testing.T, e *testPanel, b *browser) {
+		rec := e.beginRelease(nil)
+		rec.Log = append(rec.Log,
+			record.Change{Input: record.Fail, Status: record.Failed, Why: message.Text("deploy.sh: exit status 3: no such image")},
+			record.Change{Input: record.Rollback, Status: record.Running, Why: message.Text("try tomorrow")})
+		e.changeReleaseState(rec, func(s *record.State) { *s = record.State{Status: record.GivenUp} })
+		time.Sleep(time.Second)
+		e.beginRelease(nil)
+		wantContains(t, b.get("/channels/checkout/releases/r1"), "## Earlier attempts", "try tomorrow", "no such image")
 	})
 }

@@ -167,11 +167,11 @@ func (r *Runner) loadArchived(ctx context.Context, e archiveEntry) (*record.Reco
 // Find returns the newest release with the name among [Runner.Releases]. The name "" stands for the
 // last release. The error wraps [record.ErrNoRelease] if there is none.
 func (r *Runner) Find(ctx context.Context, channel, name string) (*record.Record, error) {
-	return r.findAttempt(ctx, channel, name, time.Time{})
+	return r.FindAttempt(ctx, channel, name, time.Time{})
 }
 
-// findAttempt is like [Runner.Find], for the release that began at a time. The zero time stands for any.
-func (r *Runner) findAttempt(ctx context.Context, channel, name string, began time.Time) (*record.Record, error) {
+// FindAttempt is like [Runner.Find], for the release that began at a time. The zero time stands for any.
+func (r *Runner) FindAttempt(ctx context.Context, channel, name string, began time.Time) (*record.Record, error) {
 	isWanted := func(s record.Summary) bool { return s.Release == name && (began.IsZero() || s.Began.Equal(began)) }
 	last, earlier, err := r.loadReleases(ctx, channel)
 	switch {
@@ -194,12 +194,26 @@ func (r *Runner) findAttempt(ctx context.Context, channel, name string, began ti
 	return nil, textNoSuchRelease.NewError(channel, record.ErrNoRelease, name, maxKeptReleases, channel)
 }
 
+var (
+	textRepeatsAborted    = message.Declare("release.repeats-aborted", "this plan repeats release %s, which was aborted: %s")
+	textReplacesByAborted = message.Declare("release.replaces-by-aborted", "this plan replaces the newer release %s, and repeats release %s, which was aborted: %s")
+	textReplacesNewer     = message.Declare("release.replaces-newer", "this plan repeats release %s (%s), and replaces the newer release %s")
+)
+
+// convictionText returns the conviction, with its codes unless a later reason has replaced them.
+func (e archiveEntry) convictionText() message.Message {
+	if e.Why.String() == e.Conviction {
+		return e.Why
+	}
+	return message.Text(e.Conviction)
+}
+
 // OlderPlanWarning returns a warning if a plan has the name or the versions of an earlier release that
-// a gate has aborted, or if it would replace a newer one. Otherwise it returns "".
-func (r *Runner) OlderPlanWarning(ctx context.Context, p *plan.Plan) (string, error) {
+// a gate has aborted, or if it would replace a newer one. Otherwise it returns the zero message.
+func (r *Runner) OlderPlanWarning(ctx context.Context, p *plan.Plan) (message.Message, error) {
 	last, earlier, err := r.loadReleases(ctx, p.Channel)
 	if err != nil || last == nil {
-		return "", err
+		return message.Message{}, err
 	}
 	newer := ""
 	code := codeName(p)
@@ -207,18 +221,18 @@ func (r *Runner) OlderPlanWarning(ctx context.Context, p *plan.Plan) (string, er
 		hasSameName := e.Release == p.Release && p.Deploy.Versions == nil // a hotfix may keep the name of its release
 		switch isSame := hasSameName || code != "" && e.Code == code; {
 		case isSame && e.Conviction != "" && newer == "":
-			return fmt.Sprintf("this plan repeats release %s, which was aborted: %s", e.Release, e.Conviction), nil
+			return textRepeatsAborted.New(e.Release, e.convictionText()), nil
 		case isSame && e.Conviction != "":
-			return fmt.Sprintf("this plan replaces the newer release %s, and repeats release %s, which was aborted: %s", newer, e.Release, e.Conviction), nil
+			return textReplacesByAborted.New(newer, e.Release, e.convictionText()), nil
 		case isSame && newer == "":
-			return "", nil
+			return message.Message{}, nil
 		case isSame:
-			return fmt.Sprintf("this plan repeats release %s (%s), and replaces the newer release %s", e.Release, e.Result, newer), nil
+			return textReplacesNewer.New(e.Release, e.Result, newer), nil
 		case newer == "" && (e.Result == string(record.Completed) || e.Status != ""):
 			newer = e.Release
 		}
 	}
-	return "", nil
+	return message.Message{}, nil
 }
 
 // codeName identifies the code of a plan across release names; "" if the plan names no version.

@@ -54,6 +54,8 @@ type pendingRelease struct {
 	// isReplacement means that the release takes the place of previousRelease, which is not over.
 	isReplacement bool
 	changedConfig []ConfigPreview
+	// skipsOutages is for a preview that must not wait for the processes of a service that is down.
+	skipsOutages bool
 }
 
 // hasUnfinishedRelease reports whether the last release of the channel is not over.
@@ -116,7 +118,7 @@ func (r *Runner) prepareOrRefuse(ctx context.Context, b *pendingRelease) error {
 
 // prepareRelease completes the record of a new release. It returns the first reason against the release, apart from the
 // findings of package preflight. It writes nothing, so a preview and the real beginning both call it.
-func (r *Runner) prepareRelease(ctx context.Context, b *pendingRelease) (err error) {
+func (r *Runner) prepareRelease(ctx context.Context, b *pendingRelease) error {
 	if err := r.checkMayBegin(ctx, b); err != nil {
 		return err
 	}
@@ -129,12 +131,14 @@ func (r *Runner) prepareRelease(ctx context.Context, b *pendingRelease) (err err
 		rec.Revision = max(rec.Revision, last.Revision+1)
 		rec.SetStoredText(last.StoredText())
 	}
-	if rec.Facts.Warning, err = r.OlderPlanWarning(ctx, rec.ParsedPlan()); err != nil {
+	warning, err := r.OlderPlanWarning(ctx, rec.ParsedPlan())
+	if err != nil {
 		return err
 	}
+	rec.Facts.Warning = warning.String()
 	rec.InheritDeploymentTime(last)
 	rec.Log = []record.Change{{Revision: rec.Revision, At: now, By: r.author, Input: record.Begin, Why: message.Text(rec.Note()), Step: rec.Step().String(), Event: record.StepEvent(rec.Step()), Status: rec.State.Status}}
-	if !b.needsAbort() { // the wait for missing processes must not delay an abort
+	if !b.needsAbort() && !b.skipsOutages { // the wait for missing processes must not delay an abort
 		if err := r.reader().RecordDownServices(ctx, rec, last, ch); err != nil {
 			return err
 		}

@@ -90,7 +90,7 @@ func (r *Runner) Run(ctx context.Context, channel string) (*record.Record, error
 			return nil, err
 		}
 		if isAnotherRelease(rec, next) && next.Replaces == nil && r.controller == nil { // the next release has begun already
-			return NewRunner(s.Store).findAttempt(ctx, channel, rec.Release(), rec.Began)
+			return NewRunner(s.Store).FindAttempt(ctx, channel, rec.Release(), rec.Began)
 		}
 		if err := cmp.Or(checkNotReplaced(rec, next), r.checkMayExecute(next)); err != nil {
 			return rec, err

@@ -58,7 +58,7 @@ func TestOlderPlanIsAnnounced(t *testing.T) {
 			quickPlan: warning, withReleaseName(older, "r3"): warning, withReleaseName(quickPlan, "r2"): "", withReleaseName(quickPlan, "r3"): "",
 		} {
 			p, _ := plan.Parse(text)
-			if got, err := w.newRunner().OlderPlanWarning(t.Context(), p); err != nil || got != want {
+			if got, err := w.newRunner().OlderPlanWarning(t.Context(), p); err != nil || got.String() != want {
 				t.Errorf("%s: got %q, %v; want %q", text, got, err, want)
 			}
 		}

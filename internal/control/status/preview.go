@@ -5,9 +5,11 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/control/fleet"
+	"github.com/bluegreen-go/bluegreen/internal/control/plan"
 	"github.com/bluegreen-go/bluegreen/internal/control/preflight/preview"
 	"github.com/bluegreen-go/bluegreen/internal/control/release"
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -42,4 +44,28 @@ func ReleaseJitter(s sdk.Settings, reports []sdk.Report) time.Duration {
 		return s.Jitter()
 	}
 	return store.RecommendedJitter(len(reports))
+}
+
+// RefusalCode is the code of the risk that the runner refuses a plan for a reason that is no finding of a check.
+const RefusalCode = "unfit-release"
+
+var (
+	textOlderPlan     = message.Declare("risk.older-plan", "warning: %s")
+	textOlderPlanMend = message.Declare("mend.older-plan", "apply it only if you want to go back")
+)
+
+// OlderPlanRisks returns a risk if a plan repeats an aborted release, or would replace a newer one.
+func OlderPlanRisks(ctx context.Context, s *store.Store, p *plan.Plan) ([]preview.Risk, error) {
+	warning, err := release.NewRunner(s).OlderPlanWarning(ctx, p)
+	if err != nil || warning.IsZero() {
+		return nil, err
+	}
+	return []preview.Risk{{Field: "release", Text: textOlderPlan.New(warning), Mend: textOlderPlanMend.New(), Code: "older-plan"}}, nil
+}
+
+// AsReplacement returns a copy of a plan with the steps of a fix, which begins with the drained colour.
+func AsReplacement(p *plan.Plan, drained sdk.Color) *plan.Plan {
+	fix := *p
+	fix.First, fix.Drain = drained, plan.Ramp{}
+	return &fix
 }

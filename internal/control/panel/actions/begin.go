@@ -1,13 +1,13 @@
 package actions
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"log/slog"
 	"maps"
 	"net/http"
 	"strings"
-	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/control/notify"
 	"github.com/bluegreen-go/bluegreen/internal/control/panel/auth"
@@ -35,13 +35,15 @@ type beginForm struct {
 	parsedPlan *plan.Plan // as the runner will read it; nil: the text is invalid
 
 	Channel  string
-	Revision int64 // the revision of the channel on which the user decides
+	Revision int64           // the revision of the channel on which the user decides
+	Aborted  *abortedRelease // that the new release replaces; nil: the last release is over
 	Services []string
 	Presets  []planPreset
 	planChoices
 	Versions          versionRows
 	PlanText          string
 	Error             error         // the error in the text
+	RepeatsAborted    bool          // the user has tried to begin a fix without a change
 	HasConflict       bool          // the text is edited so that the choices do not apply to it
 	IsForbidden       bool          // the user may not begin the plan
 	Unapproved        string        // the services that forbid the plan, separated by commas
@@ -50,7 +52,7 @@ type beginForm struct {
 }
 
 // newForm returns the data of the page and the record of the last release. It returns an error
-// if a release is running or the channel is active.
+// if a release is running, with a plan or without. The form for an aborted release begins its fix.
 func (h *BeginHandler) newForm(r *http.Request) (b beginForm, last *record.Record, err error) {
 	doc, err := h.Store.Document(r.Context(), r.PathValue("channel"))
 	if err != nil {
@@ -61,21 +63,22 @@ func (h *BeginHandler) newForm(r *http.Request) (b beginForm, last *record.Recor
 		return b, nil, err
 	}
 	b = beginForm{Channel: doc.Name, Revision: doc.Revision, Services: doc.Services, Presets: offeredPresets(last), PanelRunsReleases: h.Releases.IsEnabled}
-	if b.Preset, b.FirstColor = b.Presets[0], sdk.Blue; b.Preset == presetLastPlan {
-		b.FirstColor = last.First()
-	}
-	name := doc.Release.ID
-	if last != nil {
-		name = last.Release()
-		if !last.State.Over() {
-			return b, last, textChannelDetail.NewError(doc.Name, record.ErrRuns, name)
-		}
-	}
-	b.Release = suggestReleaseName(name, time.Now())
-	if doc.IsActive() {
+	switch {
+	case render.CanFix(last):
+		b.Aborted = newAbortedRelease(last)
+	case last != nil && !last.State.Over():
+		return b, last, textChannelDetail.NewError(doc.Name, record.ErrRuns, last.Release())
+	case doc.IsActive():
 		return b, last, textActivatedByHand.NewError(doc.Name, record.ErrRuns)
 	}
-	b.Versions = h.newVersionRows(r, doc.Channel, last)
+	b.Release, b.Versions = h.suggestReleaseName(r.Context(), doc.Channel), h.newVersionRows(r, doc.Channel, last)
+	b.Preset, b.FirstColor = b.Presets[0], sdk.Blue
+	if b.Preset == presetLastPlan {
+		b.FirstColor = last.First()
+		if b.Aborted == nil && len(b.Versions) == 0 && len(last.RejectedVersions()) > 0 { // this user could only repeat them
+			b.Preset = presetDefault
+		}
+	}
 	return b, last, nil
 }
 
@@ -93,6 +96,7 @@ func (h *BeginHandler) ShowForm(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	b.planChoices = b.withFormValues(r, "")
+	last = b.Versions.startFromRunning(last)
 	b.PlanText = generatePlan(b.Preset, b.Channel, b.Release, b.FirstColor, visibleRecord(r, last))
 	h.addPreview(r, &b, last)
 	h.writeForm(w, r, b)
@@ -109,7 +113,7 @@ func (h *BeginHandler) addPreview(r *http.Request, b *beginForm, last *record.Re
 	if err == nil && next.Channel != b.Channel {
 		err = textOtherChannel.NewError(next.Channel, b.Channel)
 	}
-	if err == nil && !repeatsPlan(text, next, last) { // for a repeated plan the runner decides, because it may be a revert
+	if err == nil && b.Aborted == nil && !repeatsPlan(text, next, last) { // the runner decides about a fix, and about a repeated plan, which may be a revert
 		err = plan.CheckCredentials(text)
 	}
 	if err != nil {
@@ -132,7 +136,9 @@ func (h *BeginHandler) addPreview(r *http.Request, b *beginForm, last *record.Re
 	}
 }
 
-func (b beginForm) hasError() bool { return b.Error != nil || b.HasConflict || b.Versions.HasInvalid() }
+func (b beginForm) hasError() bool {
+	return b.Error != nil || b.HasConflict || b.RepeatsAborted || b.Versions.HasInvalid()
+}
 
 func (h *BeginHandler) writeForm(w http.ResponseWriter, r *http.Request, b beginForm) {
 	status := http.StatusOK
@@ -140,7 +146,11 @@ func (h *BeginHandler) writeForm(w http.ResponseWriter, r *http.Request, b begin
 		status = http.StatusUnprocessableEntity
 	}
 	v := h.Writer.Views(r)
-	h.Writer.Show(w, r, status, "page-begin", b, pages.Layout{Title: v.Text("begin.title", b.Channel), NavEntry: render.PageChannels, Channel: b.Channel})
+	title := v.Text("begin.title", b.Channel)
+	if b.Aborted != nil {
+		title = v.Text("fix.title", b.Channel)
+	}
+	h.Writer.Show(w, r, status, "page-begin", b, pages.Layout{Title: title, NavEntry: render.PageChannels, Channel: b.Channel})
 }
 
 // Submit applies the choices to the plan and previews it, or begins it if the user pressed that
@@ -161,7 +171,13 @@ func (h *BeginHandler) Submit(w http.ResponseWriter, r *http.Request) {
 	if isApplied {
 		h.addPreview(r, &b, repeatable)
 	}
-	if b.hasError() || r.PostFormValue("do") != "begin" {
+	begins := r.PostFormValue("do") == "begin"
+	if begins && b.Aborted != nil && !b.Aborted.isShownIn(r) { // the user has not decided to replace this release
+		h.Writer.ShowActionError(w, r, textChannelDetail.NewError(b.Channel, record.ErrRuns, last.Release()))
+		return
+	}
+	b.RepeatsAborted = begins && b.Aborted != nil && isRetry(withStoredSecrets(b.PlanText, repeatable), b.parsedPlan, last)
+	if b.hasError() || !begins {
 		b.Revision = now
 		h.writeForm(w, r, b)
 		return
@@ -177,10 +193,15 @@ func (h *BeginHandler) Submit(w http.ResponseWriter, r *http.Request) {
 		err = textPageOutdated.NewError(b.Channel, now, at, sdk.ErrConflict)
 	default:
 		if err = h.checkRoleLimit(r, b.Channel, servicesOfPlan(b.parsedPlan)); err == nil {
-			rec, err = h.newRunner(u, last).Begin(r.Context(), withStoredSecrets(b.PlanText, repeatable))
+			rec, err = h.begin(r.Context(), u, withStoredSecrets(b.PlanText, repeatable), last)
 		}
 	}
 	h.Audit.Record(r, "begin", slog.String("channel", b.Channel), slog.String("release", b.Release), slog.Int64("at", at), slog.Any("error", err))
+	if errors.Is(err, release.ErrUnchanged) { // the user keeps the form
+		b.Error = err
+		h.writeForm(w, r, b)
+		return
+	}
 	if err == nil {
 		h.giveSeenCommands(r)
 		h.Releases.start(rec)
@@ -196,13 +217,17 @@ func (h *BeginHandler) giveSeenCommands(r *http.Request) {
 	}
 }
 
-// newRunner returns the runner that begins a release for the user. Only a user who may write commands approves services.
-func (h *BeginHandler) newRunner(u auth.User, last *record.Record) *release.Runner {
+// begin stores the user's release, in place of the last one if that is aborted. Only a user who may write commands
+// approves services.
+func (h *BeginHandler) begin(ctx context.Context, u auth.User, text string, last *record.Record) (*record.Record, error) {
 	options := []release.Option{release.WithAuthor(u.Name)}
 	if last != nil && !h.mayWriteCommands(u) {
 		options = append(options, release.WithApprovalOf(last))
 	}
-	return release.NewRunner(h.storeForUser(u), options...)
+	if render.CanFix(last) { // with the revision, Replace does not abort a release that has just been retried
+		return release.NewRunner(h.storeForUser(u), append(options, release.WithDecidedOn(last.Revision))...).Replace(ctx, text, "")
+	}
+	return release.NewRunner(h.storeForUser(u), options...).Begin(ctx, text)
 }
 
 // mayBeginPlan reports whether the user may begin the plan. A plan that executes commands or sends
@@ -224,14 +249,4 @@ func (h *BeginHandler) mayWriteCommands(u auth.User) bool {
 // execute commands through it.
 func (h *BeginHandler) acceptsNewCommands() bool {
 	return !h.Releases.IsLoginDisabled || !h.Releases.IsEnabled
-}
-
-// suggestReleaseName suggests a name: the date and a letter, which follows the letter of the last
-// release of that day.
-func suggestReleaseName(last string, now time.Time) string {
-	day := now.Format(time.DateOnly)
-	if n := len(last); n == len(day)+2 && last[:len(day)+1] == day+"-" && last[n-1] >= 'a' && last[n-1] < 'z' {
-		return last[:n-1] + string(last[n-1]+1)
-	}
-	return day + "-a"
 }

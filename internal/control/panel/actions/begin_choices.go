@@ -53,6 +53,8 @@ func (b *beginForm) applyForm(r *http.Request, last *record.Record) (repeatable 
 			b.applyNameAndColor(shown, chosen)
 			return nil, false
 		}
+	} else if chosen.Preset == presetLastPlan {
+		repeatable = b.Versions.startFromRunning(last)
 	}
 	isEdited := strings.TrimSpace(b.PlanText) != strings.TrimSpace(generatePlan(shown.Preset, b.Channel, shown.Release, shown.FirstColor, visibleRecord(r, shownLast)))
 	switch {

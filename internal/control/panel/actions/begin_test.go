@@ -1,6 +1,7 @@
 package actions
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -8,11 +9,14 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-func TestSuggestedReleaseNameFollowsTheLastOne(t *testing.T) {
+func TestSuggestedReleaseNameFollowsAllOfTheDay(t *testing.T) {
 	day := time.Date(2026, 11, 21, 9, 0, 0, 0, time.UTC)
-	for last, want := range map[string]string{"": "2026-11-21-a", "2026-11-20-c": "2026-11-21-a", "2026-11-21-a": "2026-11-21-b", "2026-11-21-z": "2026-11-21-a"} {
-		if got := suggestReleaseName(last, day); got != want {
-			t.Errorf("after %q: %q, want %q", last, got, want)
+	for used, want := range map[string]string{
+		"": "2026-11-21-a", "2026-11-20-c": "2026-11-21-a", "own 2026-11-21-a": "2026-11-21-b", "2026-11-21-a 2026-11-21-c": "2026-11-21-d",
+		"2026-11-21-z": "2026-11-21-aa", "2026-11-21-az": "2026-11-21-ba",
+	} {
+		if got := nextReleaseName(strings.Fields(used), day); got != want {
+			t.Errorf("after %q: %q, want %q", used, got, want)
 		}
 	}
 }

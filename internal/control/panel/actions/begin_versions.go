@@ -9,6 +9,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/internal/control/panel/auth"
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -19,10 +20,13 @@ var plainVersionRegexp = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._+-]{0,127}$
 // versionRow is the row of one service in the form. An empty version leaves the service unchanged.
 type versionRow struct {
 	Service   string
-	Running   string // the versions of its processes
+	Running   string // the versions of the processes that serve
+	Rejected  string // the version for which the last release was aborted
 	InPlan    string // the version in the text of the plan
 	Typed     string
 	IsInvalid bool // the form does not accept Typed
+
+	initial string // the version in the form when it opens
 }
 
 // versionRows lets a user repeat the last plan with other versions. It is empty if the user may not do that.
@@ -41,18 +45,43 @@ func (h *BeginHandler) newVersionRows(r *http.Request, ch *sdk.Channel, last *re
 	if !h.mayChangeVersions(r, last) {
 		return nil
 	}
-	reports, _ := h.Store.ChannelReports(r.Context(), ch) // the preview shows this error
-	running := map[string][]string{}
-	for i := range reports {
-		if id := reports[i].Identity; id.Lane == "" && id.Version != "" {
-			running[id.Service] = append(running[id.Service], id.Version)
-		}
+	st, err := h.Store.Status(r.Context(), ch.Name)
+	if err != nil { // the preview shows this error
+		st = &store.Status{}
 	}
-	listed := last.ParsedPlan().Deploy.Versions
+	serving := slices.DeleteFunc(slices.Clone(sdk.Colors[:]), func(c sdk.Color) bool { return ch.StageOf(c) == sdk.Out })
+	listed, rejected := last.ParsedPlan().Deploy.Versions, last.RejectedVersions()
 	for _, service := range sortedSet(slices.AppendSeq(slices.Clone(ch.Services), maps.Keys(listed))) {
-		rows = append(rows, versionRow{Service: service, Running: strings.Join(sortedSet(running[service]), ", "), InPlan: listed[service], Typed: listed[service]})
+		running := record.RunningVersions(st, service, serving...)
+		row := versionRow{Service: service, Running: strings.Join(running, ", "), Rejected: rejected[service], InPlan: listed[service], Typed: listed[service]}
+		switch isAborted := !last.State.Over(); {
+		case isAborted:
+			if row.initial = row.InPlan; len(rejected) == 0 && last.DeploysService(service) { // an operator has aborted it
+				row.Rejected = row.InPlan
+			}
+		case row.InPlan == "":
+		case len(running) == 1 && (running[0] == row.InPlan || plainVersionRegexp.MatchString(running[0])):
+			row.initial = running[0]
+		}
+		rows = append(rows, row)
 	}
 	return rows
+}
+
+// startFromRunning gives the rows of a new form their first versions, and returns the last release with these. They are
+// the running versions, or those of an aborted release. If the plan cannot have them, the rows keep its own.
+func (rows versionRows) startFromRunning(last *record.Record) *record.Record {
+	if len(rows) == 0 {
+		return last
+	}
+	amended, err := amendRecord(last, rows.collect(func(row versionRow) string { return row.initial }))
+	if err != nil {
+		return last
+	}
+	for i := range rows {
+		rows[i].InPlan, rows[i].Typed = rows[i].initial, rows[i].initial
+	}
+	return amended
 }
 
 func sortedSet(names []string) []string {

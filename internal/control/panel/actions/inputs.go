@@ -11,6 +11,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/panel/auth"
 	"github.com/bluegreen-go/bluegreen/internal/control/panel/render"
 	"github.com/bluegreen-go/bluegreen/internal/control/panel/state"
+	"github.com/bluegreen-go/bluegreen/internal/control/plan"
 	"github.com/bluegreen-go/bluegreen/internal/control/release"
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/control/status/timeline"
@@ -62,6 +63,9 @@ func (h *InputHandler) newConfirmation(w http.ResponseWriter, r *http.Request) (
 			q.Effect = v.Text("effect.rollback", v.Color(p.Lead), v.Color(p.Lead.Other()))
 		}
 	}
+	if in == record.Retry && render.CanFix(rec) && rec.ListsVersions() {
+		q.Warning = v.Text("effect.retry.no-fix")
+	}
 	if in == record.Continue {
 		q.Health, q.Warning = h.currentHealth(r.Context(), v, channel), v.LastChanceWarning(rec)
 	}
@@ -82,10 +86,7 @@ func describeEffect(v *render.Views, rec *record.Record, in record.Input) string
 		}
 		return v.Text("effect.promote", describeStep(v, rec, next.At))
 	case record.Retry:
-		if rec.State.Status == record.Aborted {
-			return v.Text("effect.retry.aborted", first)
-		}
-		return v.Text("effect.retry", describeStep(v, rec, rec.State.At))
+		return describeRetry(v, rec)
 	case record.Abort:
 		return v.Text("effect.abort", v.Color(render.OldCodeColor(rec)), first)
 	case record.Rollback:
@@ -94,6 +95,20 @@ func describeEffect(v *render.Views, rec *record.Record, in record.Input) string
 		return v.Text("effect.give-up", first)
 	}
 	return v.Text("effect." + string(in))
+}
+
+// describeRetry describes the effect of a retry, with the versions that it deploys.
+func describeRetry(v *render.Views, rec *record.Record) string {
+	isAborted, versions := rec.State.Status == record.Aborted, describeVersions(rec)
+	switch {
+	case isAborted && versions != "":
+		return v.Text("effect.retry.versions", v.Color(rec.First()), versions)
+	case isAborted:
+		return v.Text("effect.retry.aborted", v.Color(rec.First()))
+	case versions != "" && rec.Step().Kind == plan.DeployTo && !rec.State.IsRollback() && !rec.State.ReturnsFirstColor() && !rec.State.DeploysWitness():
+		return v.Text("effect.retry.deployment", describeStep(v, rec, rec.State.At), versions)
+	}
+	return v.Text("effect.retry", describeStep(v, rec, rec.State.At))
 }
 
 // describeStep returns the title of the first step that is still to do, from an index of the plan's steps on.

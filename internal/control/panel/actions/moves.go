@@ -91,7 +91,7 @@ func (h *MoveHandler) Confirm(w http.ResponseWriter, r *http.Request) {
 	if text := r.FormValue("percent"); text != "" {
 		problem = m.Percent.UnmarshalText([]byte(text))
 	}
-	release := suggestReleaseName(doc.Release.ID, time.Now())
+	release := h.suggestReleaseName(r.Context(), doc.Channel)
 	if m.Kind == manual.Abort {
 		release = doc.Release.ID
 	}

@@ -32,7 +32,7 @@ var rampByPreset = map[planPreset]string{
 // offeredPresets returns the patterns that the panel offers for the channel, with the default first.
 func offeredPresets(last *record.Record) []planPreset {
 	all := []planPreset{presetDefault, presetCareful, presetQuick, presetManualSteps}
-	if last != nil && last.Stage == "" && len(last.ParsedPlan().Config) == 0 && releaseFieldRegexp.MatchString(last.Plan) {
+	if last != nil && last.Stage == "" && len(last.ParsedPlan().Config) == 0 && releaseFieldRegexp.MatchString(withReleaseName(last.Plan, last.Release())) {
 		return append([]planPreset{presetLastPlan}, all...)
 	}
 	return all
@@ -58,8 +58,14 @@ deploy: {manual: true}  # an operator deploys and then presses Promote
 `, sdk.APIVersion, channel, release, first, rampByPreset[is])
 }
 
-// withReleaseName returns the plan with another release name.
+// channelFieldRegexp matches the beginning of the line of a plan that names the channel.
+var channelFieldRegexp = regexp.MustCompile(`(?m)^channel:`)
+
+// withReleaseName returns the plan with another release name. It adds the field to a plan that is named by its versions.
 func withReleaseName(text, release string) string {
+	if !releaseFieldRegexp.MatchString(text) {
+		return channelFieldRegexp.ReplaceAllLiteralString(text, "release: "+release+"\nchannel:")
+	}
 	return releaseFieldRegexp.ReplaceAllLiteralString(text, "release: "+release)
 }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/release"
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 // ReleaseRunner runs releases in the panel's process: those that begin on its pages, and those that have
@@ -65,7 +66,9 @@ func (rs *ReleaseRunner) runInBackground(rec *record.Record) {
 		if !rs.hasNoRunner(r, rec) {
 			return
 		}
-		if _, err := r.Run(rs.Context, rec.Channel); err != nil && rs.Context.Err() == nil {
+		if _, err := r.Run(rs.Context, rec.Channel); errors.Is(err, sdk.ErrConflict) {
+			log.Info("release: the runner in this panel has ended", slog.Any("reason", err)) // such as a fix that replaces the release
+		} else if err != nil && rs.Context.Err() == nil {
 			log.Warn("release: the runner in this panel failed; it restarts at the next poll", slog.Any("error", err))
 		} else if err != nil {
 			log.Warn("release: the runner in this panel has stopped", slog.String("state", r.AnnounceInterruption(rs.Context, rec.Channel)))

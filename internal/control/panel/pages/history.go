@@ -3,16 +3,13 @@ package pages
 import (
 	"cmp"
 	"html/template"
-	"mime"
 	"net/http"
 	"slices"
-	"strings"
 
 	"github.com/bluegreen-go/bluegreen/internal/control/panel/auth"
 	"github.com/bluegreen-go/bluegreen/internal/control/panel/render"
 	"github.com/bluegreen-go/bluegreen/internal/control/panel/state"
 	"github.com/bluegreen-go/bluegreen/internal/control/release"
-	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/control/status"
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
 	"github.com/bluegreen-go/bluegreen/internal/control/store/transition"
@@ -36,7 +33,7 @@ type historyRow struct {
 }
 
 type historyView struct {
-	Releases    []record.Summary
+	Releases    []releaseRow
 	Channel     string
 	AbortButton template.HTML
 	Rows        []historyRow
@@ -57,7 +54,7 @@ func (h *HistoryHandler) Show(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	v := h.Writer.Views(r)
-	out := historyView{Channel: name, Releases: translateResults(v, releases)}
+	out := historyView{Channel: name, Releases: newReleaseRows(v, name, releases)}
 	k := newPageKey(r, render.PageChannels)
 	if c := h.Poller.RecentSnapshot(r.Context(), k.PollSubjects(), nil).Channel(name); c != nil {
 		out.AbortButton = v.AbortButton(k.Role, c, h.Operations.ForChannel(name))
@@ -72,31 +69,4 @@ func (h *HistoryHandler) Show(w http.ResponseWriter, r *http.Request) {
 		out.Rows = append(out.Rows, row)
 	}
 	h.Writer.Show(w, r, http.StatusOK, "page-history", out, Layout{Title: v.Text("history.title", name), NavEntry: render.PageChannels, Channel: name})
-}
-
-// translateResults translates the results of the releases in place, and returns the list.
-func translateResults(v *render.Views, all []record.Summary) []record.Summary {
-	for i := range all {
-		status := cmp.Or(string(all[i].Status), all[i].Result)
-		all[i].Result = v.Text("status." + strings.ReplaceAll(status, " ", "-"))
-	}
-	return all
-}
-
-// DownloadReport sends the report of a release as a Markdown file.
-func (h *HistoryHandler) DownloadReport(w http.ResponseWriter, r *http.Request) {
-	rec, err := release.NewRunner(h.Store).Find(r.Context(), r.PathValue("channel"), r.PathValue("release"))
-	var earlier []*record.Record
-	if err == nil {
-		earlier, err = release.NewRunner(h.Store).EarlierAttempts(r.Context(), rec)
-	}
-	if err != nil {
-		h.Writer.ShowActionError(w, r, err)
-		return
-	}
-	report := status.ReadReport(r.Context(), h.Store, rec)
-	report.AddAttempts(earlier)
-	w.Header().Set("Content-Type", "text/markdown; charset=utf-8")
-	w.Header().Set("Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": rec.Channel + "-" + rec.Release() + ".md"}))
-	_, _ = w.Write([]byte(report.Markdown())) //nolint:gosec // a download, not HTML; the client may have disconnected
 }

@@ -63,6 +63,7 @@ func (v *Views) RenderFragments(k PageKey, s *state.Snapshot, op *state.Operatio
 
 // renderRelease renders the parts of a channel's page.
 func (v *Views) renderRelease(k PageKey, c *state.Channel, s *state.Snapshot, op *state.Operation) []live.Fragment {
+	c = withoutOutdatedRelease(c)
 	now, t := v.newSummary(k, c, op), c.Timeline()
 	return []live.Fragment{
 		v.renderFragment("abort", now),

@@ -27,7 +27,7 @@ type summaryView struct {
 	Channel               string
 	Release               string
 	Revision              int64
-	Status                string // a [record.Status], none or by-hand
+	Status                string // a [record.Status], none, by-hand or finished
 	StatusText            string
 	Headline              string
 	Reason                string
@@ -49,6 +49,7 @@ type summaryView struct {
 	Buttons               []inputButton
 	ManualMoves           []manual.Move // steps of a release without a plan
 	CanBegin              bool          // a release may begin
+	CanFix                bool          // a fix may replace the release
 	Blockers              []blocker
 	MayOperate            bool // the user's role allows actions
 	Operation             *state.Operation
@@ -88,6 +89,7 @@ func (v *Views) newSummary(k PageKey, c *state.Channel, op *state.Operation) sum
 	if op != nil && op.IsOutdated(c, time.Now()) {
 		op = nil
 	}
+	c = withoutOutdatedRelease(c)
 	ch := c.Doc
 	n := summaryView{
 		Channel: ch.Name, Revision: ch.Revision, Status: "none", Headline: v.Text("release.now.none"), IsActive: ch.IsActive(),
@@ -105,6 +107,8 @@ func (v *Views) newSummary(k PageKey, c *state.Channel, op *state.Operation) sum
 		n.Status, n.Release, n.StatusChangedAt = string(rec.State.Status), rec.Release(), rec.Since
 	case ch.IsActive():
 		v.fillManualRelease(&n, ch)
+	case hasEndedManualRelease(c):
+		n.Status, n.Release, n.Headline = "finished", ch.Release.ID, v.Text("release.now.finished")
 	case rec != nil:
 		n.Status, n.Release, n.StatusChangedAt = string(rec.State.Status), rec.Release(), rec.Since
 		if rec.State.IsAbandoned {
@@ -112,7 +116,7 @@ func (v *Views) newSummary(k PageKey, c *state.Channel, op *state.Operation) sum
 		}
 		n.Headline = v.Text("release.now." + n.Status)
 	}
-	n.StatusText = v.Text("status." + n.Status)
+	n.StatusText, n.CanFix = v.Text("status."+n.Status), CanFix(c.Release)
 	if t := c.Timeline(); t != nil {
 		v.fillFromTimeline(&n, c, t)
 		v.addButtons(&n, c.Release, t)

@@ -43,7 +43,7 @@ func printObstacles(out *printer.Printer, heading string, all []release.Obstacle
 	}
 	for _, o := range all {
 		if o.Code == "" {
-			o.Text += " [" + refusalCode + "]"
+			o.Text += " [" + status.RefusalCode + "]"
 		}
 		out.Printf("  ! %s\n", status.OneLine(o.Text))
 	}
@@ -53,16 +53,13 @@ func printObstacles(out *printer.Printer, heading string, all []release.Obstacle
 func risksOfRefusals(apply *release.BeginPreview) (risks []preview.Risk) {
 	for _, o := range apply.Refusals {
 		if o.Code == "" {
-			risks = append(risks, preview.Risk{Field: "release", Text: message.Text(refusalPrefix + o.Text), Code: refusalCode})
+			risks = append(risks, preview.Risk{Field: "release", Text: message.Text(refusalPrefix + o.Text), Code: status.RefusalCode})
 		}
 	}
 	return risks
 }
 
-const (
-	refusalPrefix = "apply refuses this plan: "
-	refusalCode   = "unfit-release"
-)
+const refusalPrefix = "apply refuses this plan: "
 
 // isInOutlook reports whether [printOutlook] has printed a risk.
 func isInOutlook(apply *release.BeginPreview, risk preview.Risk) bool {

@@ -21,7 +21,6 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/status"
 	"github.com/bluegreen-go/bluegreen/internal/control/status/timeline"
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
-	"github.com/bluegreen-go/bluegreen/internal/message"
 )
 
 // previewTimeout is the timeout for reading from Nacos in commands that also work without it.
@@ -136,14 +135,13 @@ func previewPlan(ctx context.Context, client *session.Client, stage *input.Stage
 
 // forecastReplacement repeats the forecast with the steps of a hotfix, which begins with the drained colour.
 func (r *previewResult) forecastReplacement(e preview.Estate, risks []preview.Risk) error {
-	p := *r.Plan
-	p.First, p.Drain = r.Apply.First, plan.Ramp{}
-	f, err := preview.Look(&p, e)
+	p := status.AsReplacement(r.Plan, r.Apply.First)
+	f, err := preview.Look(p, e)
 	if err != nil {
 		return err
 	}
 	f.Risks = append(f.Risks, risks...)
-	r.Plan, r.Steps, r.Forecast = &p, p.Steps(), f
+	r.Plan, r.Steps, r.Forecast = p, p.Steps(), f
 	return nil
 }
 
@@ -157,10 +155,8 @@ func readPreviewData(ctx context.Context, client *session.Client, p *plan.Plan, 
 			return err
 		}
 		*e, *risks = data, sources.SubscriptionRisks(data.Reports, data.Channel().Services)
-		warning, err := release.NewRunner(s).OlderPlanWarning(ctx, p)
-		if warning != "" {
-			*risks = append(*risks, preview.Risk{Field: "release", Text: message.Text("warning: " + warning), Mend: message.Text("apply it only if you want to go back"), Code: "older-plan"})
-		}
+		older, err := status.OlderPlanRisks(ctx, s, p)
+		*risks = append(*risks, older...)
 		return err
 	})
 }
