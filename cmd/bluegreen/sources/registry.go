@@ -8,9 +8,11 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync/atomic"
 
 	"github.com/nacos-group/nacos-sdk-go/v2/common/constant"
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
+	"golang.org/x/sync/errgroup"
 
 	"github.com/bluegreen-go/bluegreen/internal/control/status"
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
@@ -131,6 +133,9 @@ func (r *Registry) readPlaces(reports []sdk.Report, services []string) (map[stri
 	return found, nil
 }
 
+// maxConcurrentQueries is the number of records that one read asks for at the same time.
+const maxConcurrentQueries = 8
+
 // read returns the enabled instances of the wanted services in the namespace and group of r.
 func (r *Registry) read(query *recordQuery, isWanted func(service string) bool) (map[string][]status.Instance, error) {
 	proxy, end, err := r.Open()
@@ -145,13 +150,28 @@ func (r *Registry) read(query *recordQuery, isWanted func(service string) bool) 
 		}
 		names = slices.DeleteFunc(names, func(name string) bool { return !query.names[name] && !mayBelongTo(name, isWanted) })
 	}
+	lists := make([][]model.Instance, len(names))
+	var queries errgroup.Group
+	queries.SetLimit(maxConcurrentQueries)
+	var hasFailed atomic.Bool
+	for i, name := range names {
+		queries.Go(func() (err error) {
+			if hasFailed.Load() { // each further query could take a whole timeout
+				return nil
+			}
+			if lists[i], err = proxy.Instances(r.Group, name); err != nil {
+				hasFailed.Store(true)
+				return textInstancesUnlisted.NewError(name, err)
+			}
+			return nil
+		})
+	}
+	if err := queries.Wait(); err != nil {
+		return nil, err
+	}
 	found := map[string][]status.Instance{}
-	for _, name := range names {
-		list, err := proxy.Instances(r.Group, name)
-		if err != nil {
-			return nil, textInstancesUnlisted.NewError(name, err)
-		}
-		for _, h := range list {
+	for i, name := range names {
+		for _, h := range lists[i] {
 			if service := (guard.Instance{Metadata: h.Metadata}).Service(name); isWanted(service) && h.Enable {
 				found[service] = append(found[service], newInstance(name, h))
 			}

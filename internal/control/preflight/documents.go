@@ -59,6 +59,9 @@ func findInvalidDocuments(s *Snapshot) (all []Finding) {
 	}
 	for _, d := range s.Documents {
 		id := sdk.ChannelDataID(d.Name)
+		if d.Text == "" && d.ReadError != nil {
+			continue
+		}
 		if d.Text == "" {
 			all = append(all, Finding{Subject: id, Text: textf("the index lists this channel, but its document is gone"), Remedy: repair(d.Name)})
 			continue
@@ -109,12 +112,19 @@ func findEditedDocument(s *Snapshot, c *Channel) (all []Finding) {
 	return all
 }
 
-func findUnreadDocuments(s *Snapshot, c *Channel) (all []Finding) {
-	if d, _ := s.documentOf(c); d.HistoryError != nil {
-		all = append(all, Finding{Subject: catalog.History + c.Name, Text: message.OfError(d.HistoryError)})
+func findUnreadDocuments(s *Snapshot) (all []Finding) {
+	add := func(subject, part string, err error) {
+		if err != nil {
+			all = append(all, Finding{Subject: subject, Text: textf("%s not checked: %v", part, err)})
+		}
 	}
-	if c.JavaRulesError != nil {
-		all = append(all, Finding{Subject: sdk.ChannelDataID(c.Name), Text: textf("the rules for Java were not checked: %v", c.JavaRulesError)})
+	add("registry", "the instances were", s.RegistryError)
+	for _, d := range s.Documents {
+		add(sdk.ChannelDataID(d.Name), "the channel was", d.ReadError)
+		add(catalog.History+d.Name, "the history was", d.HistoryError)
+	}
+	for _, c := range s.Channels {
+		add(sdk.ChannelDataID(c.Name), "the rules for Java were", c.JavaRulesError)
 	}
 	return all
 }
@@ -165,7 +175,7 @@ func findStaleClaims(s *Snapshot) (all []Finding) {
 	}
 	active := s.channelsByService(true)
 	for _, service := range sortedKeys(s.Index.Owners) {
-		if owner := s.Index.Owners[service]; !slices.Contains(active[service], owner) {
+		if owner := s.Index.Owners[service]; !slices.Contains(active[service], owner) && !s.isUnread(owner) {
 			all = append(all, Finding{
 				Subject: catalog.Index, Remedy: textf("run bluegreen finish or bluegreen activate for channel %s", owner),
 				Text: textf("service %s is claimed by channel %s, but that channel has no active release with this service", service, owner),
@@ -192,4 +202,9 @@ func findOutdatedProxy(_ *Snapshot, c *Channel) []Finding {
 		return nil
 	}
 	return []Finding{{Text: message.OfError(c.OutdatedProxy), Remedy: c.ProxyRemedy}}
+}
+
+// isUnread reports whether the state of a channel is unknown.
+func (s *Snapshot) isUnread(channel string) bool {
+	return slices.ContainsFunc(s.Documents, func(d Document) bool { return d.Name == channel && d.ReadError != nil })
 }

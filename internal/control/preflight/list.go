@@ -70,9 +70,9 @@ var documentChecks = []Check{{
 	Fault: "A gray rule has expired or cannot be intended, or its list is missing.", Remedy: "Publish corrected rules with `gray set`.",
 	WhyNot: onlyAdvice,
 }, {
-	Code: "unread-document", Find: eachChannel(findUnreadDocuments), Effects: Effects{Lint: Warn},
-	Fault: "The history, the jobs or the rules for Java could not be read.", Remedy: "Check Nacos and the rights of the command.",
-	WhyNot: onlyAdvice,
+	Code: "unread-document", Find: findUnreadDocuments, Effects: Effects{Lint: Refuse},
+	Fault: "`lint` is incomplete, because it could not read the named part.", Remedy: "Check Nacos and the rights of the command.",
+	WhyNot: readByEachStep,
 }, {
 	Code: "missing-claim", Find: findMissingClaims, Effects: Effects{Lint: Refuse},
 	Fault: "An active channel does not own one of its services.", Remedy: "Run `repair`, or finish one of two releases.",

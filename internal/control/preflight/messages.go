@@ -32,7 +32,7 @@ const (
 
 // workOf returns the consumer groups and jobs of a channel.
 func workOf(s *Snapshot, c *Channel) []difference.Work {
-	members := slices.DeleteFunc(slices.Clone(s.Reports), func(r sdk.Report) bool { return !c.Has(r.Identity.Service) })
+	members := slices.DeleteFunc(slices.Clone(s.reportsOf(c)), func(r sdk.Report) bool { return !c.Has(r.Identity.Service) })
 	return difference.Compare(c.Channel, members, nil).Work()
 }
 

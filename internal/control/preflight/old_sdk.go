@@ -22,8 +22,9 @@ var (
 func findOldSDKs(s *Snapshot, c *Channel) []Finding {
 	var services []string
 	var host string
-	for i := range s.Reports {
-		r := &s.Reports[i]
+	reports := s.reportsOf(c)
+	for i := range reports {
+		r := &reports[i]
 		if !r.Leaving && c.reliesOn(r.Identity) && hasOldSDK(r, c.Name) {
 			services, host = append(services, r.Identity.Service), max(host, r.Identity.Host)
 		}

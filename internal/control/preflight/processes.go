@@ -88,6 +88,9 @@ func findTooFewProcesses(s *Snapshot, c *Channel) (all []Finding) {
 		return nil
 	}
 	short := c.Roster.TooFewProcessesBlockers(c.Channel, s.Need)
+	if len(short) == 0 {
+		return nil
+	}
 	others, absent := fleet.CompareServices(c.Channel, s.Reports)
 	lacking := fleet.AbsentColors(c.Channel, s.Reports)
 	for i, b := range short {

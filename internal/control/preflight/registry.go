@@ -63,8 +63,8 @@ func findUnlistedInstances(s *Snapshot, c *Channel) (all []Finding) {
 	if c.IsActive() {
 		return nil
 	}
-	noticed := fleet.FindEdits(c.Channel, s.Reports, nil)
-	for _, edit := range fleet.FindEdits(c.Channel, s.Reports, c.ListedAddresses) {
+	noticed := fleet.FindEdits(c.Channel, s.reportsOf(c), nil)
+	for _, edit := range fleet.FindEdits(c.Channel, s.reportsOf(c), c.ListedAddresses) {
 		if !slices.Contains(noticed, edit) {
 			all = append(all, Finding{Text: edit.Text, Remedy: edit.Remedy})
 		}

@@ -45,6 +45,8 @@ type Snapshot struct {
 
 	Reports    []sdk.Report
 	Unreadable error // why some or all reports are missing
+	// RegistryError says why the instances of the Channels are unknown.
+	RegistryError error
 	// Strays has the processes that were found in other namespaces.
 	Strays []fleet.StrayProcess
 	// Coverage includes what the brokers know of consumers without the SDK.
@@ -69,6 +71,7 @@ type Host struct {
 type Document struct {
 	Name, Text      string
 	IndexedRevision int64
+	ReadError       error // why the channel was not checked
 	// LastText, LastRevision and LastAuthor describe the last entry of the history.
 	LastText, LastAuthor string
 	LastRevision         int64
@@ -82,6 +85,8 @@ type Channel struct {
 
 	// Added lists the services that the release adds or removes. An idle channel may not have them yet.
 	Added []string
+	// Reports has those of the snapshot's reports that concern the channel. If it is nil, all do.
+	Reports []sdk.Report
 	// Roster has the processes, and the hosts in the registry if that was read. The caller of [Run] holds its lock.
 	Roster      *fleet.Roster
 	Unconverged []fleet.Blocker
@@ -110,6 +115,14 @@ func (c *Channel) subject() string { return "channel " + c.Name }
 // allServices returns the services that the channel has during the release.
 func (c *Channel) allServices() []string {
 	return slices.Concat(c.Services, slices.DeleteFunc(slices.Clone(c.Added), c.Has))
+}
+
+// reportsOf returns reports that include those of the channel's services.
+func (s *Snapshot) reportsOf(c *Channel) []sdk.Report {
+	if c.Reports != nil {
+		return c.Reports
+	}
+	return s.Reports
 }
 
 // concerns reports whether findings about a service are wanted.

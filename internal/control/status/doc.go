@@ -3,5 +3,5 @@
 //
 // A [Watcher] reads the current state of a channel, and an [Explainer] explains the routing of a
 // call with the functions that processes use. [Compare] returns the difference between two
-// documents. Each read of a channel's state also reads the reports of all processes once.
+// documents. A [Reader] reads all channels for the panel and the metrics, from one read of each document and report.
 package status

@@ -4,6 +4,7 @@ import "github.com/bluegreen-go/bluegreen/internal/message"
 
 // Texts of errors.
 var (
+	textNotReadInTime  = message.Declare("view.not-read-in-time", "not read within the time limit of %s")
 	textMissingButLost = message.Declare("view.missing-but-lost", "%w, but %w")
 	textNoCaller       = message.Declare("view.no-caller", "no process of service %q sends reports%s")
 	textListChannels   = message.Declare("obstacle.list-channels", `; "bluegreen channel list" shows all channels`)

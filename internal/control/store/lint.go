@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/control/fleet"
-	"github.com/bluegreen-go/bluegreen/internal/control/fleet/reporting"
 	"github.com/bluegreen-go/bluegreen/internal/control/preflight"
 	"github.com/bluegreen-go/bluegreen/internal/control/store/documents"
 	"github.com/bluegreen-go/bluegreen/internal/message"
@@ -60,9 +59,9 @@ func LintDocument(text string) []Finding {
 // differences between the index and the documents, claims without a channel, services in two
 // channels, processes that lag behind, and drained colours that have started work.
 // It also finds documents that the backend has lost, and all that would keep a release from beginning. It calls
-// [Store.CheckAbilities].
+// [Store.CheckAbilities]. If the deadline of ctx passes, or a document cannot be read, the findings name what is missing.
 func (s *Store) Lint(ctx context.Context) (findings []Finding, err error) {
-	snapshot, err := readEverything(ctx, s)
+	snapshot, err := readEverything(ctx, s.Snapshot())
 	if err != nil {
 		return nil, err
 	}
@@ -82,12 +81,11 @@ func readEverything(ctx context.Context, s *Store) (*preflight.Snapshot, error) 
 	if s.settings.AllowMixedVersions {
 		all.Waivers = preflight.AllowsMixedVersions
 	}
-	if b, ok := s.backend.(interface{ CheckAdminAPI(context.Context) error }); ok {
+	if b, ok := s.originalBackend().(interface{ CheckAdminAPI(context.Context) error }); ok {
 		all.ForbiddenAdminAPI = b.CheckAdminAPI(ctx)
 	}
 	all.Reports, all.Unreadable = s.backend.Agents(ctx)
 	all.LostContexts, all.Strays = fleet.LostContexts(all.Reports), s.findStrays(ctx, all.Reports)
-	all.Lost, _ = findAllLostDocuments(ctx, s, all.Reports) // the next reads report the error
 	text, err := s.Documents().Load(ctx, catalog.Index)
 	if err != nil {
 		return nil, message.AboutIndex.NewError(err)
@@ -95,11 +93,11 @@ func readEverything(ctx context.Context, s *Store) (*preflight.Snapshot, error) 
 	all.IndexText = &text
 	if ix, err := sdk.ParseIndexStrict(text); err == nil {
 		all.Index = ix
-		for _, name := range slices.Sorted(maps.Keys(ix.Channels)) {
-			if err := addChannel(ctx, s, all, name); err != nil {
-				return nil, err
-			}
-		}
+		addChannels(ctx, s, all)
+	}
+	all.Lost, _ = findAllLostDocuments(ctx, s, all.Reports) // the other reads report the error
+	if errors.Is(ctx.Err(), context.Canceled) {
+		return nil, context.Cause(ctx)
 	}
 	if all.Unreadable == nil {
 		all.Coverage = readCoverageOfAll(ctx, s, all.Channels, all.Reports)
@@ -107,36 +105,65 @@ func readEverything(ctx context.Context, s *Store) (*preflight.Snapshot, error) 
 	return all, nil
 }
 
-// addChannel adds the document of a channel to the snapshot, and the channel itself if that is readable.
-func addChannel(ctx context.Context, s *Store, all *preflight.Snapshot, name string) error {
-	text, err := s.Documents().Load(ctx, sdk.ChannelDataID(name))
-	if err != nil {
-		return fmt.Errorf("%s: %w", sdk.ChannelDataID(name), err)
-	}
-	d := preflight.Document{Name: name, Text: text, IndexedRevision: all.Index.Channels[name]}
-	if ch, parseErr := sdk.ParseChannel(text); parseErr == nil && ch.Name == name {
-		var entries []documents.Entry
-		if entries, d.HistoryError = documents.LoadHistory(ctx, s.Documents().Load, name); len(entries) > 0 {
-			last := entries[len(entries)-1]
-			d.LastText, d.LastRevision, d.LastAuthor = last.Document, last.Revision, last.By
+// addChannels adds the document of each channel to the snapshot, and the channel itself if that is readable.
+func addChannels(ctx context.Context, s *Store, all *preflight.Snapshot) {
+	names := slices.Sorted(maps.Keys(all.Index.Channels))
+	all.Documents = make([]preflight.Document, len(names))
+	docs := make([]Doc, len(names))
+	ForEachChannel(len(names), func(i int) { all.Documents[i], docs[i] = readDocument(ctx, s, all.Index, names[i]) })
+	var services []string
+	for _, doc := range docs {
+		if doc.Channel == nil {
+			continue
 		}
-		d.ListError = s.CheckLists(ctx, ch)
-		c, err := readChannel(ctx, s, Doc{Channel: ch, Text: text, Hash: sdk.DocumentHash(text), Index: all.Index.Revision}, all)
-		if err != nil {
-			return err
+		if services = append(services, doc.Services...); doc.Java != nil {
+			services = append(services, doc.Java.Applications...)
 		}
-		all.Channels = append(all.Channels, c)
 	}
-	all.Documents = append(all.Documents, d)
-	return nil
+	s, all.RegistryError = s.withInstancesOf(ctx, services)
+	index, claimed := fleet.IndexReports(all.Reports, all.Index.Revision), slices.Collect(maps.Keys(all.Index.Owners))
+	all.Channels = make([]*preflight.Channel, len(names))
+	ForEachChannel(len(names), func(i int) {
+		var reports []sdk.Report
+		switch doc := docs[i]; {
+		case doc.Channel == nil:
+			return
+		case doc.IsActive():
+			reports = index.InScope(doc.Channel)
+		default: // a claimed service may provide the same interface
+			reports, _ = index.OfIdleChannel(doc.Channel, claimed...)
+		}
+		all.Channels[i], all.Documents[i].ReadError = readChannel(ctx, s, docs[i], reports, all.Unreadable)
+	})
+	all.Channels = slices.DeleteFunc(all.Channels, func(c *preflight.Channel) bool { return c == nil })
 }
 
-func readChannel(ctx context.Context, s *Store, doc Doc, all *preflight.Snapshot) (*preflight.Channel, error) {
-	reports, _ := reporting.ScopeOf(doc.Channel).Select(all.Reports, nil)
-	c := &preflight.Channel{Channel: doc.Channel, Roster: newRoster(reports), NewColor: doc.Gray(), Differences: listDifferences(s, doc.Channel, reports)}
+// readDocument reads the text of a channel with its history. The Doc is zero unless the text is valid.
+func readDocument(ctx context.Context, s *Store, ix *sdk.Index, name string) (preflight.Document, Doc) {
+	d := preflight.Document{Name: name, IndexedRevision: ix.Channels[name]}
+	d.Text, d.ReadError = s.Documents().Load(ctx, sdk.ChannelDataID(name))
+	if d.ReadError != nil {
+		return d, Doc{}
+	}
+	doc, err := s.Document(ctx, name)
+	if err != nil { // the check invalid-document describes the text
+		return d, Doc{}
+	}
+	doc.Index = ix.Revision
+	var entries []documents.Entry
+	if entries, d.HistoryError = documents.LoadHistory(ctx, s.Documents().Load, name); len(entries) > 0 {
+		last := entries[len(entries)-1]
+		d.LastText, d.LastRevision, d.LastAuthor = last.Document, last.Revision, last.By
+	}
+	d.ListError = s.CheckLists(ctx, doc.Channel)
+	return d, doc
+}
+
+func readChannel(ctx context.Context, s *Store, doc Doc, reports []sdk.Report, unreadable error) (*preflight.Channel, error) {
+	c := &preflight.Channel{Channel: doc.Channel, Reports: reports, Roster: newRoster(reports), NewColor: doc.Gray(), Differences: listDifferences(s, doc.Channel, reports)}
 	readRegistry(ctx, s, c)
 	c.ReleasedMixed = findReleasedMixed(ctx, s, doc.Channel, reports)
-	c.External, c.OldDubbo = readExternal(ctx, s, doc.Channel, reports, all.Unreadable)
+	c.External, c.OldDubbo = readExternal(ctx, s, doc.Channel, reports, unreadable)
 	if doc.IsActive() {
 		c.Unconverged = c.Roster.ConvergenceBlockers(toFleetDocument(doc), s.settings.RequiredProcesses)
 	}

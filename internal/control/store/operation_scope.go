@@ -2,6 +2,7 @@ package store
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -19,7 +20,7 @@ import (
 func (op *operation) findCallers(ctx context.Context) {
 	candidates := op.Scope.Unrelated
 	if !op.Doc.IsActive() {
-		candidates = op.Storage.servicesOfOtherChannels(ctx, op.Doc.Channel)
+		candidates = slices.DeleteFunc(slices.Sorted(maps.Keys(op.Storage.listedServices(ctx))), op.Doc.Has)
 	}
 	if len(candidates) == 0 {
 		return

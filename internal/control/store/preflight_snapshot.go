@@ -106,7 +106,7 @@ func readRegistry(ctx context.Context, s *Store, c *preflight.Channel) {
 // CheckAbilities returns an error if the backend can tell that its server lacks what releases need. For that, the
 // backend for Nacos writes a test document.
 func (s *Store) CheckAbilities(ctx context.Context) error {
-	if b, ok := s.backend.(interface{ CheckAbilities(context.Context) error }); ok {
+	if b, ok := s.originalBackend().(interface{ CheckAbilities(context.Context) error }); ok {
 		return b.CheckAbilities(ctx)
 	}
 	return nil

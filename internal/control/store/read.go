@@ -43,9 +43,26 @@ func (s *Store) Index(ctx context.Context) (*sdk.Index, error) {
 	return documents.ParseIndex(text)
 }
 
+// sharedIndex is like [Store.Index], but parses a text only once. The caller must not change the result.
+func (s *Store) sharedIndex(ctx context.Context) (*sdk.Index, error) {
+	text, err := s.Documents().Load(ctx, catalog.Index)
+	if err != nil {
+		return nil, message.AboutIndex.NewError(err)
+	}
+	return s.state.index.Parse(catalog.Index, text, documents.ParseIndex)
+}
+
+// ReadDocuments reads the documents of several channels at the same time. It returns the results of [Store.Document] for
+// each name.
+func (s *Store) ReadDocuments(ctx context.Context, channels []string) ([]Doc, []error) {
+	docs, errs := make([]Doc, len(channels)), make([]error, len(channels))
+	ForEachChannel(len(channels), func(i int) { docs[i], errs[i] = s.Document(ctx, channels[i]) })
+	return docs, errs
+}
+
 // Channels returns the names of all channels in the index, sorted.
 func (s *Store) Channels(ctx context.Context) ([]string, error) {
-	ix, err := s.Index(ctx)
+	ix, err := s.sharedIndex(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -65,13 +82,14 @@ func (s *Store) Rules(ctx context.Context) (*sdk.Rules, error) {
 	}
 	var channels []*sdk.Channel
 	var problems []sdk.Problem
-	for _, name := range slices.Sorted(maps.Keys(ix.Channels)) {
-		doc, err := s.Document(ctx, name)
-		if err != nil {
-			problems = append(problems, sdk.Problem{Channel: name, Err: err})
+	names := slices.Sorted(maps.Keys(ix.Channels))
+	docs, errs := s.ReadDocuments(ctx, names)
+	for i, name := range names {
+		if errs[i] != nil {
+			problems = append(problems, sdk.Problem{Channel: name, Err: errs[i]})
 			continue
 		}
-		channels = append(channels, doc.Channel)
+		channels = append(channels, docs[i].Channel)
 	}
 	return sdk.NewRules(sdk.FromSource, *ix, channels, problems...), nil
 }

@@ -28,24 +28,10 @@ func (s *Store) ChannelReports(ctx context.Context, ch *sdk.Channel) ([]sdk.Repo
 // active channel knows its callers, and needs their reports.
 func (s *Store) excludeUnreadable(ctx context.Context, ch *sdk.Channel, scope reporting.Scope, unreadable error) reporting.Scope {
 	if services := reportread.Services(unreadable); len(services) > 0 && !ch.IsActive() {
-		others := s.servicesOfOtherChannels(ctx, ch)
-		scope.Unrelated = slices.Concat(scope.Unrelated, slices.DeleteFunc(services, func(name string) bool { return !slices.Contains(others, name) }))
+		isListed := s.listedServices(ctx)
+		scope.Unrelated = slices.Concat(scope.Unrelated, slices.DeleteFunc(services, func(name string) bool { return !isListed[name] || ch.Has(name) }))
 	}
 	return scope
-}
-
-// servicesOfOtherChannels returns the services that only other channels list, as far as those can be read.
-func (s *Store) servicesOfOtherChannels(ctx context.Context, ch *sdk.Channel) (services []string) {
-	names, _ := s.Channels(ctx) // without them, all services count as callers
-	for _, name := range names {
-		if name == ch.Name {
-			continue
-		}
-		if other, err := s.Document(ctx, name); err == nil {
-			services = append(services, other.Services...)
-		}
-	}
-	return slices.DeleteFunc(services, ch.Has)
 }
 
 // ReadReports is like [Store.readScope], and records an outage if the backend returns no reports.

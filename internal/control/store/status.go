@@ -76,7 +76,7 @@ func readStatus(ctx context.Context, s *Store, channel string, read func(reporti
 	if err != nil {
 		return nil, err
 	}
-	ix, err := s.Index(ctx)
+	ix, err := s.sharedIndex(ctx)
 	if err != nil {
 		return nil, err
 	}

@@ -19,6 +19,7 @@ type Store struct {
 type sharedState struct {
 	documents   documents.SharedState
 	channels    documents.ParseCache[*sdk.Channel]
+	index       documents.ParseCache[*sdk.Index]
 	history     historyCache
 	goodbyes    roster.GoodbyeCache
 	rosterPages roster.PageCache

@@ -17,7 +17,7 @@ const straySearchTimeout = 5 * time.Second
 // servers of the backend: an address in a report must not receive the login of an operator. It leaves out what it
 // cannot read, because the login may have no right there.
 func (s *Store) findStrays(ctx context.Context, reports []sdk.Report) (strays []fleet.StrayProcess) {
-	backend, ok := s.backend.(interface {
+	backend, ok := s.originalBackend().(interface {
 		AgentsIn(ctx context.Context, namespace string) ([]sdk.Report, error)
 	})
 	if !ok {

@@ -41,8 +41,9 @@ func (p *Printer) PrintChannels(ctx context.Context, s *store.Store) error {
 	}
 	channels := []*sdk.Channel{}
 	rows := [][]string{{"CHANNEL", "REVISION", "STATE", "BLUE", "GREEN", "RELEASE", "SERVICES"}}
-	for _, name := range names {
-		doc, err := s.Document(ctx, name)
+	docs, errs := s.ReadDocuments(ctx, names)
+	for i, name := range names {
+		doc, err := docs[i], errs[i]
 		if err != nil {
 			rows = append(rows, []string{name, "?", err.Error()})
 			continue

@@ -29,11 +29,15 @@ func (s Scope) Includes(service string) bool { return !slices.Contains(s.Unrelat
 
 // Select returns the reports and the errors of the included services. It does not change its arguments.
 func (s Scope) Select(reports []sdk.Report, err error) ([]sdk.Report, error) {
-	isUnrelated := func(r sdk.Report) bool { return !s.Includes(r.Identity.Service) }
+	isExcluded := make(map[string]bool, len(s.Unrelated))
+	for _, service := range s.Unrelated {
+		isExcluded[service] = true
+	}
+	isUnrelated := func(r sdk.Report) bool { return isExcluded[r.Identity.Service] }
 	if len(s.Unrelated) > 0 && slices.ContainsFunc(reports, isUnrelated) {
 		reports = slices.DeleteFunc(slices.Clone(reports), isUnrelated)
 	}
-	return reports, reportread.Filter(err, s.Includes)
+	return reports, reportread.Filter(err, func(service string) bool { return !isExcluded[service] })
 }
 
 // FindScope returns a scope without those candidates that do not call the services, directly or through others.

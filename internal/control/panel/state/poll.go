@@ -1,21 +1,14 @@
 package state
 
 import (
-	"cmp"
 	"context"
-	"errors"
 	"maps"
 	"slices"
-	"sync"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/control/fleet/reporting"
 	"github.com/bluegreen-go/bluegreen/internal/control/panel/manual"
-	"github.com/bluegreen-go/bluegreen/internal/control/release"
-	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/control/status"
 	"github.com/bluegreen-go/bluegreen/internal/message"
-	"github.com/bluegreen-go/bluegreen/internal/report/reportread"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -28,63 +21,60 @@ func (p *Poller) Poll(ctx context.Context) *Snapshot {
 	s.Jobs = p.jobs.latestResult(ctx, &p.sourceCalls, p.isSubjectRequested(SubjectJobs))
 	s.Traffic = p.traffic.latestResult(ctx, &p.sourceCalls, p.isSubjectRequested(SubjectTraffic))
 	p.backlogs = p.backlogs.withBrokerResult(s.Messages)
-	background := ctx // calls of the sources outlast the round
-	ctx, cancel := context.WithTimeout(ctx, pollTimeout)
-	defer cancel()
-	rules, err := p.store.Rules(ctx)
-	if err != nil {
-		s.Problem = err
+	o := p.reader.ReadShown(ctx, func(channel string) bool { return p.isSubjectRequested(SubjectChannel + channel) })
+	if s.Problem, s.ReadAt = o.Problem, o.ReadAt; o.Problem != nil {
+		s.Channels, s.InvalidDocuments = p.lastRead.Channels, p.lastRead.InvalidDocuments
 		return s
 	}
-	isActive := slices.ContainsFunc(rules.Channels(), (*sdk.Channel).IsActive)
-	p.externalLoads = recentExternalLoads(p.loads.latestResult(background, &p.sourceCalls, isActive), s.StartedAt)
+	isActive := slices.ContainsFunc(o.Channels, func(c *status.ChannelState) bool { return c.Doc != nil && c.Doc.IsActive() })
+	p.externalLoads = recentExternalLoads(p.loads.latestResult(ctx, &p.sourceCalls, isActive), s.StartedAt)
+	ctx, cancel := context.WithTimeout(ctx, RefreshTimeout) // for the histories
+	defer cancel()
+	rules := compileRules(o)
 	for _, problem := range rules.Problems() {
 		s.InvalidDocuments = append(s.InvalidDocuments, problem.Err)
 	}
-	shown := slices.DeleteFunc(slices.Clone(rules.Channels()), func(ch *sdk.Channel) bool { return !ch.IsActive() && !p.isSubjectRequested(SubjectChannel+ch.Name) })
-	reports := sync.OnceValues(func() ([]sdk.Report, error) {
-		return p.store.Agents(reportread.WithSelection(ctx, func(service string) bool {
-			return slices.ContainsFunc(shown, func(ch *sdk.Channel) bool { return ch.Concerns(service) })
-		}))
-	})
-	seen := map[string]bool{}
-	for _, doc := range rules.Channels() {
-		seen[doc.Name] = true
-		s.Channels = append(s.Channels, p.readChannel(ctx, doc, slices.Contains(shown, doc), reports))
+	for _, c := range o.Channels {
+		if rules.Channel(c.Name) != nil {
+			s.Channels = append(s.Channels, p.newChannel(ctx, c))
+		}
 	}
-	slices.SortFunc(s.Channels, func(a, b *Channel) int { return cmp.Compare(a.Doc.Name, b.Doc.Name) })
-	maps.DeleteFunc(p.watchers, func(name string, _ *status.Watcher) bool { return !seen[name] })
-	maps.DeleteFunc(p.histories, func(name string, _ *channelHistory) bool { return !seen[name] })
+	maps.DeleteFunc(p.histories, func(name string, _ *channelHistory) bool { return s.Channel(name) == nil })
+	p.lastRead = s
 	return s
 }
 
-// readChannel reads a channel. It reads the processes only during a release or for an open page.
-func (p *Poller) readChannel(ctx context.Context, doc *sdk.Channel, isShown bool, reports func() ([]sdk.Report, error)) *Channel {
-	c := &Channel{Doc: doc}
-	if !isShown {
-		delete(p.watchers, doc.Name)
-		rec, err := release.NewRunner(p.store).Get(ctx, doc.Name)
-		if err != nil && !errors.Is(err, record.ErrNoRelease) {
-			c.Problem = message.OfError(err)
+// compileRules returns the rules of an overview. Their problems name the channels that the panel cannot show.
+func compileRules(o *status.Overview) *sdk.Rules {
+	var channels []*sdk.Channel
+	var problems []sdk.Problem
+	for _, c := range o.Channels {
+		if c.Doc == nil {
+			problems = append(problems, sdk.Problem{Channel: c.Name, Err: c.Problem})
+			continue
 		}
-		c.Release = rec
+		channels = append(channels, c.Doc)
+	}
+	return sdk.NewRules(sdk.FromSource, *o.Index, channels, problems...)
+}
+
+// newChannel adds the curves to the state of a channel. A channel that was not read keeps its last state.
+func (p *Poller) newChannel(ctx context.Context, state *status.ChannelState) *Channel {
+	doc, board, all := state.Doc, state.Board, state.Reports
+	c := &Channel{Doc: doc, Release: state.Release, Board: board, ReadAt: state.ReadAt}
+	if state.Problem != nil {
+		if last := p.lastRead.Channel(state.Name); last != nil && last.Board == board && last.Doc == doc {
+			*c = *last
+		}
+		c.Problem = message.OfError(state.Problem)
 		return c
 	}
-	w := p.watchers[doc.Name]
-	if w == nil {
-		w = status.NewWatcher(p.store, doc.Name)
-		p.watchers[doc.Name] = w
-	}
-	all, unreadable := reporting.ScopeOf(doc).Select(reports())
-	board, err := w.LookWith(ctx, all, unreadable)
-	if err != nil {
-		c.Problem = message.OfError(err)
+	if board == nil {
 		return c
 	}
-	c.Doc, c.Board, c.Release, c.Problem = board.Channel, board, board.Release, board.Unattended
-	c.HasNoRunner = p.hasNoRunner(ctx, c.Release)
-	if c.Doc.IsActive() && (c.Release == nil || c.Release.State.Over()) {
-		c.LastDeployedColor = manual.LastDeployedColor(ctx, p.store, c.Doc)
+	c.Problem, c.HasNoRunner = board.Unattended, state.HasNoRunner
+	if doc.IsActive() && (c.Release == nil || c.Release.State.Over()) {
+		c.LastDeployedColor = manual.LastDeployedColor(ctx, p.store, doc)
 	}
 	m := p.histories[doc.Name]
 	if m == nil {
@@ -100,13 +90,4 @@ func (p *Poller) readChannel(ctx context.Context, doc *sdk.Channel, isShown bool
 	c.LoadSource, c.Calls = m.loads.source, m.loads.calls
 	c.GateAnswers = EvaluateGates(board.Release, board.Channel, all)
 	return c
-}
-
-// hasNoRunner reports whether a release is not over and no process is known to run it.
-func (p *Poller) hasNoRunner(ctx context.Context, rec *record.Record) bool {
-	if rec == nil || rec.State.Over() {
-		return false
-	}
-	attended, err := release.NewRunner(p.store).HasRunner(ctx, rec)
-	return err == nil && !attended
 }

@@ -46,7 +46,8 @@ type Poller struct {
 	pollInterval time.Duration // while a page is open
 	wakeUp       wake.Signal
 
-	watchers      map[string]*status.Watcher // used only by the poller's goroutine
+	reader        *status.Reader // used only by the poller's goroutine
+	lastRead      *Snapshot      // the last one without a Problem
 	histories     map[string]*channelHistory
 	backlogs      Backlogs
 	externalLoads ExternalLoads
@@ -67,7 +68,7 @@ type Poller struct {
 // [Poller.Run].
 func NewPoller(s *store.Store, interval time.Duration, sources Sources) *Poller {
 	p := &Poller{
-		store: s, pollInterval: interval, wakeUp: wake.NewSignal(), watchers: map[string]*status.Watcher{}, histories: map[string]*channelHistory{},
+		store: s, pollInterval: interval, wakeUp: wake.NewSignal(), reader: status.NewReader(s, pollTimeout), lastRead: &Snapshot{}, histories: map[string]*channelHistory{},
 		lastSnapshot: &Snapshot{}, snapshotUpdated: make(chan struct{}), subjectDeadlines: map[string]time.Time{},
 	}
 	p.messages, p.jobs, p.traffic = newSourceCache(sources.Messages, p.Wake), newSourceCache(sources.Jobs, p.Wake), newSourceCache(sources.Traffic, p.Wake)

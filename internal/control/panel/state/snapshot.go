@@ -19,7 +19,8 @@ import (
 type Snapshot struct {
 	EndedAt          time.Time
 	StartedAt        time.Time
-	Problem          error // why the round failed
+	Problem          error     // why the round failed; Channels and InvalidDocuments are then those of ReadAt
+	ReadAt           time.Time // start of the last round that read Nacos; zero: none has
 	Channels         []*Channel
 	InvalidDocuments []error // documents that cannot be read
 	Messages         Result[[]Subscription]
@@ -41,7 +42,8 @@ type Channel struct {
 	GateAnswers       map[string]verdict.Answer // by gate
 	// HasNoRunner is set while no process runs the release.
 	HasNoRunner bool
-	Problem     message.Message // why the other fields could not be read
+	Problem     message.Message // why the release has no runner, or why the channel was not read since ReadAt
+	ReadAt      time.Time
 }
 
 // Timeline returns the account of the channel's release, or nil. Without a board, only a release in progress has one.

@@ -7,6 +7,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/internal/control/fleet"
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
+	"github.com/bluegreen-go/bluegreen/internal/control/status"
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
 	"github.com/bluegreen-go/bluegreen/internal/control/verdict"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -43,26 +44,26 @@ func (b *metricList) addProcessMetrics(reports []sdk.Report) {
 }
 
 // addChannelMetrics adds the metrics of a channel.
-func (b *metricList) addChannelMetrics(c *channelState, reports []sdk.Report) {
-	b.addBool(channelReadable, c.status != nil, c.name)
-	if c.status == nil {
+func (b *metricList) addChannelMetrics(c *status.ChannelState) {
+	b.addBool(channelReadable, c.Problem == nil, c.Name)
+	if c.Problem != nil {
 		return
 	}
-	ch := c.status.Channel
+	ch := c.Doc
 	b.addBool(channelActive, ch.IsActive(), ch.Name)
 	b.add(channelRevision, float64(ch.Revision), ch.Name)
-	b.addConvergenceMetrics(c.status)
-	b.addColorMetrics(ch, reports)
-	for _, cert := range c.status.Certificates {
+	b.addConvergenceMetrics(c.Board.Status, c.Bystanders)
+	b.addColorMetrics(ch, c.Reports)
+	for _, cert := range c.Board.Certificates {
 		labels := []string{ch.Name, cert.Color.String()}
 		b.add(certificateTime, unixSeconds(cert.At), labels...)
 		b.addBool(certificateRevoked, cert.Revoked != nil, labels...)
 		b.addBool(certificateForced, len(cert.Forced) > 0, labels...)
 	}
-	b.addHealthMetrics(c.name, c.health)
-	if c.release != nil {
-		b.addReleaseMetrics(c.release)
-		b.addBool(releaseUnattended, c.isUnattended, c.name)
+	b.addHealthMetrics(c.Name, c.Board.Health)
+	if c.Release != nil {
+		b.addReleaseMetrics(c.Release)
+		b.addBool(releaseUnattended, c.HasNoRunner, c.Name)
 	}
 }
 
@@ -79,7 +80,7 @@ func (b *metricList) addHealthMetrics(channel string, h *verdict.Health) {
 
 // addConvergenceMetrics counts the processes that follow the channel's rules, and the blockers of its next
 // step.
-func (b *metricList) addConvergenceMetrics(st *store.Status) {
+func (b *metricList) addConvergenceMetrics(st *store.Status, bystanders fleet.Bystanders) {
 	type group struct {
 		service   string
 		color     sdk.Color
@@ -108,6 +109,7 @@ func (b *metricList) addConvergenceMetrics(st *store.Status) {
 	for _, k := range blockerKinds {
 		countByKind[k] = 0
 	}
+	countByKind[fleet.KindBehind] = bystanders.Behind
 	for _, h := range st.Holds {
 		countByKind[h.Kind]++
 	}

@@ -10,7 +10,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/internal/control/status"
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
-	"github.com/bluegreen-go/bluegreen/internal/control/verdict"
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/internal/wait/iolock"
 )
 
@@ -24,7 +24,7 @@ func (f optionFunc) apply(c *config) { f(c) }
 const (
 	// cacheDuration is how long the result of one reading of Nacos is reused for further scrapes.
 	cacheDuration = 5 * time.Second
-	// readTimeout limits a reading. It is half of Prometheus' default timeout of a scrape.
+	// readTimeout limits a reading. The exporter then serves what it has read. It is half of Prometheus' default timeout of a scrape.
 	readTimeout = 5 * time.Second
 )
 
@@ -48,7 +48,7 @@ func WithCollectors(cs ...prometheus.Collector) Option {
 // Exporter serves the metrics of all channels. Its methods are safe for concurrent use. Create one
 // with [New]; it needs no Close.
 type Exporter struct {
-	backend store.Backend
+	reader  *status.Reader
 	cfg     config
 	handler http.Handler
 
@@ -58,16 +58,16 @@ type Exporter struct {
 	jobsReadAt       time.Time
 	cachedJobMetrics metricList
 	startedRequests  requestCounter
-	monitors         map[string]*verdict.Monitor // by channel
 }
 
 // New returns an exporter for the channels in the backend. It returns an error if two collectors
 // have a metric with the same name.
 func New(backend store.Backend, opts ...Option) (*Exporter, error) {
-	e := &Exporter{backend: backend, startedRequests: newRequestCounter(), monitors: map[string]*verdict.Monitor{}}
+	e := &Exporter{startedRequests: newRequestCounter()}
 	for _, o := range opts {
 		o.apply(&e.cfg)
 	}
+	e.reader = status.NewReader(store.New(backend, e.cfg.storeOptions...), readTimeout)
 	registry := prometheus.NewPedanticRegistry()
 	for _, c := range append([]prometheus.Collector{e}, e.cfg.collectors...) {
 		if err := registry.Register(c); err != nil {
@@ -105,18 +105,22 @@ func (e *Exporter) currentMetrics() []prometheus.Metric {
 	ctx, cancel := context.WithTimeout(context.Background(), readTimeout)
 	defer cancel()
 	began := time.Now()
-	v, err := readSnapshot(ctx, e.backend, e.cfg.storeOptions, e.monitors)
+	o := e.reader.ReadAll(context.Background())
 	var b metricList
-	b.addBool(nacosUp, err == nil)
+	b.addBool(nacosUp, !o.IsNacosDown)
 	b.add(readDuration, time.Since(began).Seconds())
-	if err == nil {
-		b.addBool(reportsReadable, !v.hasUnreadableReports)
-		b.addProcessMetrics(v.reports)
-		b.addVersionSetMetrics(v.reports)
-		for i := range v.channels {
-			b.addChannelMetrics(&v.channels[i], v.reports)
+	switch {
+	case o.IsNacosDown:
+	case o.Problem != nil:
+		b.addBool(channelReadable, false, catalog.Index)
+	default:
+		b.addBool(reportsReadable, o.Unreadable == nil)
+		b.addProcessMetrics(o.Reports)
+		b.addVersionSetMetrics(o.Reports)
+		for _, c := range o.Channels {
+			b.addChannelMetrics(c)
 		}
-		e.startedRequests.addReports(&b, v.reports, time.Now())
+		e.startedRequests.addReports(&b, o.Reports, time.Now())
 		b = append(b, e.jobMetrics(ctx)...)
 	}
 	e.cachedAt, e.cachedMetrics = time.Now(), b

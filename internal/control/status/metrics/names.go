@@ -33,13 +33,13 @@ func defineMetric(name, help string, kind prometheus.ValueType, labels []string)
 
 // docs/metrics.md describes each metric. A test checks that it matches this list.
 var (
-	nacosUp               = defineGauge("nacos_up", "Whether the last read from Nacos succeeded. If 0, the metrics of channels are absent.")
+	nacosUp               = defineGauge("nacos_up", "Whether Nacos answered the last read. If 0, the metrics of channels are absent.")
 	readDuration          = defineGauge("nacos_reading_duration_seconds", "How long the last read from Nacos took.")
 	reportsReadable       = defineGauge("reports_readable", "Whether the reports of all processes can be read.")
 	processCount          = defineGauge("processes", "Number of processes that send reports.", "service", "color")
 	processesWithProblems = defineGauge("processes_with_problems", "Number of processes that report a problem with the rules, or could not load the rules from Nacos.", "service", "color")
 
-	channelReadable         = defineGauge("channel_readable", "Whether the documents of the channel can be read.", "channel")
+	channelReadable         = defineGauge("channel_readable", "Whether the documents of the channel are valid, and were read in time.", "channel")
 	channelActive           = defineGauge("channel_active", "Whether a release is running in the channel, so that each request stays on one colour.", "channel")
 	channelRevision         = defineGauge("channel_revision", "Revision of the channel's rules.", "channel")
 	configuredShare         = defineGauge("channel_share_wanted_ratio", "Share of new requests that the rules give to a colour.", "channel", "color")

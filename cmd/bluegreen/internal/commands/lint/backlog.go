@@ -34,6 +34,9 @@ func lintOrphanedGroups(ctx context.Context, s *store.Store, brokers *connect.Br
 		defer admin.Close()
 		found, err = lintBacklogs(ctx, services, admin.UnattendedBacklog)
 	}
+	if err != nil && brokers.NameServers != "" {
+		return unchecked("backlog of the groups "+strings.Join(slices.Sorted(maps.Keys(services)), ", "), err)
+	}
 	if err != nil {
 		return []store.Finding{{
 			Code: "abandoned-group", Severity: store.SeverityNotice, Where: "RocketMQ", Mend: "set --name-server",

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/jobstatus"
-	"github.com/bluegreen-go/bluegreen/internal/control/status"
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
 	"github.com/bluegreen-go/bluegreen/job"
 )
@@ -32,19 +31,22 @@ type jobCost struct {
 func lintJobClaims(ctx context.Context, c jobstatus.Coordinator) (found []store.Finding) {
 	ids, err := c.Jobs(ctx)
 	if err != nil {
-		return uncheckedJobs(err)
+		return unchecked("jobs", err)
 	}
 	var costs []jobCost
 	for _, id := range ids {
 		service, name := jobstatus.SplitID(id)
-		if o, err := job.NewAdmin(c, service).Job(ctx, name); err == nil { // job list shows unreadable jobs
-			costs = append(costs, jobCost{service + " " + name, historyRowsPerDay(o, time.Now())})
-			found = append(found, judgeOverdue(o, time.Now())...)
-			if text := jobstatus.DescribeCut(o); text != "" {
-				found = append(found, store.Finding{
-					Code: "cut-job", Severity: store.SeverityNotice, Where: "job " + service + " " + name, Text: text, Mend: "to repeat it, run bluegreen job run " + service + " " + name,
-				})
-			}
+		o, err := job.NewAdmin(c, service).Job(ctx, name)
+		if err != nil {
+			found = append(found, unchecked("job "+service+" "+name, err)...)
+			continue
+		}
+		costs = append(costs, jobCost{service + " " + name, historyRowsPerDay(o, time.Now())})
+		found = append(found, judgeOverdue(o, time.Now())...)
+		if text := jobstatus.DescribeCut(o); text != "" {
+			found = append(found, store.Finding{
+				Code: "cut-job", Severity: store.SeverityNotice, Where: "job " + service + " " + name, Text: text, Mend: "to repeat it, run bluegreen job run " + service + " " + name,
+			})
 		}
 	}
 	return append(found, judgeHistory(costs)...)
@@ -63,10 +65,6 @@ func judgeOverdue(o *job.Overview, now time.Time) []store.Finding {
 		f.Mend += ", and read the logs of its processes; Nacos may refuse their login"
 	}
 	return []store.Finding{f}
-}
-
-func uncheckedJobs(err error) []store.Finding {
-	return []store.Finding{{Code: "unread-document", Severity: store.SeverityNotice, Where: "jobs", Text: "not checked: " + status.Line(err)}}
 }
 
 // historyRowsPerDay returns the writes of the next 24 hours: two for each run of a shard, and as many

@@ -4,8 +4,10 @@ package lint
 import (
 	"context"
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -20,8 +22,14 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/status"
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
 	"github.com/bluegreen-go/bluegreen/internal/control/versionset"
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
+
+// timeLimit bounds all reads. What is missing then becomes a finding.
+const timeLimit = 2 * time.Minute
+
+var errTimeLimit = fmt.Errorf("not read within the time limit of %s", timeLimit)
 
 // Commands returns the commands of this group.
 func Commands(g *session.Globals) []*cobra.Command {
@@ -41,7 +49,7 @@ edited by hand, services that belong to two channels, processes that do not foll
 drained colours that have started work, messages routed by the colours of another channel,
 version sets with wrong rules, releases that no process runs, overdue jobs, and a Nacos that
 lacks what releases need. To test Nacos, it writes the document bluegreen.selftest if it has the
-right. It exits 7 if there is a problem.
+right. It exits 7 if there is a problem, or if it could not read everything within 2 minutes.
 
 With a file, lint checks that file without Nacos and names the type that it recognized: a
 release plan, gray rules, conditions of a lane, a document, a list of ids, tokens, traces or
@@ -66,17 +74,22 @@ recorded requests.`,
 				return printFindings(g.Out, found)
 			}
 			return client.WithStore(cmd.Context(), func(s *store.Store, conn *connect.Connection) error {
-				client.WarnIfNoProcess(cmd.Context(), s)
-				reports, _ := conn.Backend.Agents(cmd.Context()) // Lint reports the error
-				if origins := s.Coverage(cmd.Context(), &sdk.Channel{}, reports).Origins; !origins.IsZero() && !g.Out.IsStructured() {
+				ctx, cancel := context.WithTimeoutCause(cmd.Context(), timeLimit, errTimeLimit)
+				defer cancel()
+				s = s.Snapshot()
+				client.WarnIfNoProcess(ctx, s)
+				reports, _ := s.Agents(ctx) // Lint reports the error
+				if origins := s.Coverage(ctx, &sdk.Channel{}, reports).Origins; !origins.IsZero() && !g.Out.IsStructured() {
 					g.Out.Logf("%s\n", status.OneLine(origins.String()))
 				}
-				found, err := lintNacos(cmd.Context(), s.With(brokers.ConsumersWithoutSDKOptions()...), reports)
+				found, err := lintNacos(ctx, s.With(brokers.ConsumersWithoutSDKOptions()...), reports)
 				if err != nil {
 					return err
 				}
-				found = append(found, lintOrphanedGroups(cmd.Context(), s, &brokers)...)
-				found = append(found, lintJobs(cmd.Context(), client, conn)...)
+				found = slices.Concat(found, lintOrphanedGroups(ctx, s, &brokers), lintJobs(ctx, client, conn))
+				if err := context.Cause(cmd.Context()); err != nil {
+					return err
+				}
 				return printFindings(g.Out, found)
 			})
 		},
@@ -96,42 +109,46 @@ func lintNacos(ctx context.Context, s *store.Store, reports []sdk.Report) ([]sto
 	if err != nil {
 		return nil, err
 	}
-	messages, err := lintMessages(ctx, s)
-	if err != nil {
-		return nil, err
+	messages, messagesErr := lintMessages(ctx, s)
+	versions, versionsErr := versionset.New(s).Lint(ctx)
+	return slices.Concat(found, printer.JitterAdvice(ix.Settings, reports), messages, unchecked("messages", messagesErr),
+		versions, unchecked("version sets", versionsErr), lintReleases(ctx, s, slices.Sorted(maps.Keys(ix.Channels)))), nil
+}
+
+// unchecked returns a problem if err is not nil, so that an incomplete lint does not exit 0.
+func unchecked(part string, err error) []store.Finding {
+	if err == nil {
+		return nil
 	}
-	versions, err := versionset.New(s).Lint(ctx)
-	if err != nil {
-		return nil, err
-	}
-	releases, err := lintReleases(ctx, s, slices.Sorted(maps.Keys(ix.Channels)))
-	return slices.Concat(found, printer.JitterAdvice(ix.Settings, reports), messages, versions, releases), err
+	return []store.Finding{{Code: "unread-document", Severity: store.SeverityProblem, Where: part, Text: "not checked: " + status.Line(err)}}
 }
 
 // lintJobs checks the jobs in their default group.
 func lintJobs(ctx context.Context, client *session.Client, conn *connect.Connection) (found []store.Finding) {
 	if err := client.WithJobs(conn, func(c jobstatus.Coordinator) { found = lintJobClaims(ctx, c) }); err != nil {
-		return uncheckedJobs(err)
+		return unchecked("jobs", err)
 	}
 	return found
 }
 
 // lintReleases returns a finding for each release that no process runs.
-func lintReleases(ctx context.Context, s *store.Store, channels []string) (found []store.Finding, err error) {
-	r := release.NewRunner(s)
-	for _, channel := range channels {
-		rec, err := r.Get(ctx, channel)
-		switch {
-		case errors.Is(err, record.ErrNoRelease):
-			continue
-		case err == nil:
+func lintReleases(ctx context.Context, s *store.Store, channels []string) []store.Finding {
+	r, found := release.NewRunner(s), make([][]store.Finding, len(channels))
+	store.ForEachChannel(len(channels), func(i int) {
+		where := "channel " + channels[i]
+		if _, err := s.Load(ctx, catalog.Release+channels[i]); err != nil {
+			found[i] = unchecked("release of "+where, err)
+			return
+		}
+		rec, err := r.Get(ctx, channels[i])
+		if err == nil {
 			err = r.Attended(ctx, rec)
 		}
-		if err != nil {
-			found = append(found, store.Finding{Code: "no-runner", Severity: store.SeverityProblem, Where: "channel " + channel, Text: status.Line(err)})
+		if err != nil && !errors.Is(err, record.ErrNoRelease) {
+			found[i] = []store.Finding{{Code: "no-runner", Severity: store.SeverityProblem, Where: where, Text: status.Line(err)}}
 		}
-	}
-	return found, ctx.Err()
+	})
+	return slices.Concat(found...)
 }
 
 func printFindings(out *printer.Printer, found []store.Finding) error {

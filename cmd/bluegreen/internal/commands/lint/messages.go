@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/bluegreen-go/bluegreen/internal/control/fleet"
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
 	"github.com/bluegreen-go/bluegreen/internal/rocketmq/handover"
 	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
@@ -68,8 +69,9 @@ func lintGroupNames(h *mq.History, agents []sdk.Report) (found []store.Finding) 
 // lintInconsistentSubscriptions returns a finding for each topic that only some members of a group subscribe to. Messages
 // of such a topic wait.
 func lintInconsistentSubscriptions(rules *sdk.Rules, agents []sdk.Report) (found []store.Finding) {
+	index := fleet.IndexReports(agents, 0)
 	for _, ch := range rules.Channels() {
-		for _, u := range handover.FindUneven(agents, ch.Services) {
+		for _, u := range handover.FindUneven(index.OfServices(ch.Services), ch.Services) {
 			found = append(found, store.Finding{
 				Code: "uneven-topic", Severity: store.SeverityNotice, Where: u.Service, Text: u.String(), Mend: "stop the processes with the old code, or use a separate consumer group for the topic",
 			})
@@ -97,6 +99,9 @@ func lintLaneSubscriptions(h *mq.History, rules *sdk.Rules, agents []sdk.Report)
 // not contain the service.
 func lintMessageChannels(h *mq.History, rules *sdk.Rules, agents []sdk.Report) (found []store.Finding) {
 	for _, m := range handover.FindMisplaced(rules, agents, h) {
+		if slices.ContainsFunc(rules.Problems(), func(p sdk.Problem) bool { return p.Channel == m.Channel }) {
+			continue // the services of the channel are unknown, and another finding says why
+		}
 		f := store.Finding{
 			Code: "misplaced-messages", Severity: store.SeverityProblem, Where: m.Service,
 			Text: fmt.Sprintf("the service's messages are routed by the colours of channel %s, but the service is not in that channel", m.Channel),

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -85,8 +86,11 @@ const maxRememberedEvents = 1000
 // deduplicateEvents passes each event on only once. Without permission to write in Nacos, each reading would
 // report the same revoked certificate.
 func deduplicateEvents(say func(store.Event)) func(store.Event) {
+	var mu sync.Mutex // channels are read concurrently
 	said := map[string]bool{}
 	return func(e store.Event) {
+		mu.Lock()
+		defer mu.Unlock()
 		text := fmt.Sprint(e)
 		if said[text] {
 			return
