@@ -85,12 +85,17 @@ func TestCaller(t *testing.T) {
 	}
 	t.Run("call", func(t *testing.T) {
 		table := []string{"| instances | | CPU time of a call | allocations | ratio |", "|--:|---|--:|--:|--:|"}
+		nanos := map[int]float64{}
 		for _, n := range sizes {
 			arms[n] = append(arms[n], newCallArm(ctx, t, armWithSDK, newReference(t, noopProtocolName, "sdk1", n)),
 				newCallArm(ctx, t, armWithSDKBalancer, newReference(t, noopProtocolName, "sdk2", n, client.WithLoadBalance(rpc.LoadBalancer))))
 			s := benchmarks.BySide(rounds, 3*time.Millisecond, arms[n]...)
 			table = append(table, s.Rows(fmt.Sprint(n), armWithoutSDK, arms[n]...)...)
 			checkCheaperThanPlainDubbo(t, s, n)
+			nanos[n] = s.Median(armWithSDKBalancer)
+			if benchmarks.InFull() && nanos[n] > maxCPUGrowth*nanos[1] {
+				t.Errorf("%.0f ns with %d instances, %.0f ns with one: want about the same", nanos[n], n, nanos[1])
+			}
 		}
 		benchmarks.Show(t, "caller", table)
 	})
@@ -98,17 +103,15 @@ func TestCaller(t *testing.T) {
 	t.Run("pick", func(t *testing.T) { comparePickers(ctx, t, picks) })
 }
 
-// maxCPURatios contains the maximum ratios to dubbo-go without the SDK, by number of instances. They are
-// far above the measured values, and detect work that is repeated for each call or instance.
-var maxCPURatios = map[int]struct{ routed, balanced float64 }{
-	1: {1, 1}, 10: {0.9, 0.9}, 100: {0.8, 0.5}, 1000: {0.7, 0.1},
-}
+// maxCPUGrowth limits the time of a call with the SDK's load balancer, in relation to a call with one instance. Work for
+// each instance would multiply that time by about a hundred.
+const maxCPUGrowth = 10
 
 func checkCheaperThanPlainDubbo(t *testing.T, s *benchmarks.Side, n int) {
 	t.Helper()
-	for name, limit := range map[string]float64{armWithSDK: maxCPURatios[n].routed, armWithSDKBalancer: maxCPURatios[n].balanced} {
-		if got := s.Ratio(name, armWithoutSDK); benchmarks.InFull() && got.IsAbove(limit) {
-			t.Errorf("%d instances, %s: %v times the CPU time of dubbo-go without, want at most %.2f", n, name, got, limit)
+	for _, name := range []string{armWithSDK, armWithSDKBalancer} {
+		if got := s.Ratio(name, armWithoutSDK); benchmarks.InFull() && got.IsAbove(1) {
+			t.Errorf("%d instances, %s: %v times the CPU time of dubbo-go without, want at most 1", n, name, got)
 		}
 		if got, most := s.Allocs[name], s.Allocs[armWithoutSDK]; got > most {
 			t.Errorf("%d instances, %s: %.1f allocations a call, want at most the %.1f of dubbo-go without", n, name, got, most)

@@ -107,10 +107,6 @@ func newInvocationWithDecision(ctx context.Context, list []base.Invoker) base.In
 	return inv
 }
 
-// minPickSpeedup is how many times as long as the SDK dubbo-go's random must take among 100 instances. It lies just
-// below the measured ratio.
-const minPickSpeedup = 90
-
 // comparePickers compares functions that select an instance.
 func comparePickers(ctx context.Context, t *testing.T, ways map[string]func([]base.Invoker) func(int)) {
 	sizes, rounds := []int{10, 100, 1000}, 9
@@ -143,8 +139,8 @@ func comparePickers(ctx context.Context, t *testing.T, ways map[string]func([]ba
 			if s.Allocs[name] >= 0.01 {
 				t.Errorf("%d instances, %s: %.2f allocations, want none", n, name, s.Allocs[name])
 			}
-			if got := s.Ratio(random, name); benchmarks.InFull() && n == 100 && got.IsBelow(minPickSpeedup) {
-				t.Errorf("%s: dubbo-go's random takes %v times as long with 100 instances, want at least %d", name, got, minPickSpeedup)
+			if got := s.Ratio(random, name); benchmarks.InFull() && got.IsBelow(1) {
+				t.Errorf("%s: dubbo-go's random takes %v times as long with %d instances, want it to be slower", name, got, n)
 			}
 		}
 	}

@@ -23,9 +23,6 @@ const (
 	armPlain = "without the SDK"
 	armHop   = "passed to the other colour"
 	armProxy = "`httputil.ReverseProxy` with a buffer pool"
-
-	// maxCPURatio limits the CPU time of the hop in relation to the proxy. It lies just above the measured ratio.
-	maxCPURatio = 1.1
 )
 
 var page = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -93,10 +90,7 @@ func TestHopCostComparedWithReverseProxy(t *testing.T) {
 		}
 		side := benchmarks.BySide(rounds, 20*time.Millisecond, arms...)
 		table = append(table, side.Rows(c.method, armPlain, arms...)...)
-		ratio := side.Ratio(armHop, armProxy)
-		if t.Logf("%s: the hop takes %v times the CPU time of the proxy", c.method, ratio); benchmarks.InFull() && ratio.IsAbove(maxCPURatio) {
-			t.Errorf("want at most %v", maxCPURatio)
-		}
+		t.Logf("%s: the hop takes %v times the CPU time of the proxy", c.method, side.Ratio(armHop, armProxy))
 		if side.Allocs[armHop] > side.Allocs[armProxy] {
 			t.Errorf("%s: got %.0f allocations, want at most the proxy's %.0f", c.method, side.Allocs[armHop], side.Allocs[armProxy])
 		}

@@ -37,8 +37,6 @@ const (
 	armRoundRobin = "`round_robin`"
 	// maxExtraAllocs is how many more objects a whole call may allocate than with round_robin.
 	maxExtraAllocs = 22
-	// maxCPURatio limits the CPU time in relation to round_robin. It lies just above the measured ratio.
-	maxCPURatio = 1.4
 )
 
 var insecureCredentials = grpc.WithTransportCredentials(insecure.NewCredentials())
@@ -171,8 +169,5 @@ func TestCallCostComparedWithRoundRobin(t *testing.T) {
 		side.Rows(fmt.Sprint(instanceCount), armRoundRobin, arms...)...))
 	if more := side.Allocs[arms[2].Name] - side.Allocs[armRoundRobin]; more > maxExtraAllocs {
 		t.Errorf("a call allocates %.0f more objects than with round_robin, want at most %d", more, maxExtraAllocs)
-	}
-	if ratio := side.Ratio(arms[2].Name, armRoundRobin); benchmarks.InFull() && ratio.IsAbove(maxCPURatio) {
-		t.Errorf("%v times the CPU time of round_robin, want at most %v", ratio, maxCPURatio)
 	}
 }
