@@ -2,6 +2,7 @@ package planning
 
 import (
 	"context"
+	"fmt"
 	"path/filepath"
 	"slices"
 	"time"
@@ -23,8 +24,14 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
 )
 
-// previewTimeout is the timeout for reading from Nacos in commands that also work without it.
-const previewTimeout = 5 * time.Second
+const (
+	// answerTimeout is the time in which Nacos must answer at all, because plan also works without it.
+	answerTimeout = 5 * time.Second
+	// previewTimeout limits the whole read, which takes longer in a large fleet.
+	previewTimeout = time.Minute
+)
+
+var errPreviewTimeout = fmt.Errorf("not read within the time limit of %s", previewTimeout)
 
 // previewResult is the result of plan in JSON and YAML.
 type previewResult struct {
@@ -147,9 +154,14 @@ func (r *previewResult) forecastReplacement(e preview.Estate, risks []preview.Ri
 
 // readPreviewData reads the channel and its processes from Nacos.
 func readPreviewData(ctx context.Context, client *session.Client, p *plan.Plan, e *preview.Estate, risks *[]preview.Risk) error {
-	ctx, cancel := context.WithTimeout(ctx, previewTimeout)
+	answerCtx, cancelAnswer := context.WithTimeout(ctx, answerTimeout)
+	defer cancelAnswer()
+	ctx, cancel := context.WithTimeoutCause(ctx, previewTimeout, errPreviewTimeout)
 	defer cancel()
-	return client.WithStore(ctx, func(s *store.Store, _ *connect.Connection) error {
+	return client.WithStore(answerCtx, func(s *store.Store, _ *connect.Connection) error {
+		if _, err := s.Document(answerCtx, p.Channel); err != nil {
+			return err
+		}
 		data, err := status.PreviewData(ctx, s, p.Channel)
 		if err != nil {
 			return err
