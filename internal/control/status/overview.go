@@ -44,13 +44,12 @@ type Overview struct {
 type ChannelState struct {
 	Name string
 	// Problem says why the channel was not read. The other fields then have its last state, as far as that is known.
-	Problem     error
-	ReadAt      time.Time
-	Doc         *sdk.Channel   // nil: the document is invalid, or was never read
-	Release     *record.Record // nil: the channel never had one
-	Board       *Board         // nil: the processes were not read
-	Reports     []sdk.Report   // those that Board rests on
-	HasNoRunner bool
+	Problem error
+	ReadAt  time.Time
+	Doc     *sdk.Channel   // nil: the document is invalid, or was never read
+	Release *record.Record // nil: the channel never had one
+	Board   *Board         // nil: the processes were not read
+	Reports []sdk.Report   // those that Board rests on
 	// Bystanders are included in the counts of Board, but not in its blockers.
 	Bystanders fleet.Bystanders
 }
@@ -234,10 +233,6 @@ func (now *reading) readBoard(ctx context.Context, c *ChannelState, w *Watcher) 
 		return err
 	}
 	c.Doc, c.Release = c.Board.Channel, c.Board.Release
-	if c.Release != nil {
-		hasRunner, err := w.runner.HasRunner(ctx, c.Release)
-		c.HasNoRunner = err == nil && !hasRunner
-	}
 	c.Board.Others += c.Bystanders.Processes
 	c.Board.Converged += c.Bystanders.Processes - c.Bystanders.Behind
 	return nil

@@ -72,7 +72,7 @@ func (p *Poller) newChannel(ctx context.Context, state *status.ChannelState) *Ch
 	if board == nil {
 		return c
 	}
-	c.Problem, c.HasNoRunner = board.Unattended, state.HasNoRunner
+	c.Problem, c.HasNoRunner = board.Unattended, board.HasNoRunner
 	if doc.IsActive() && (c.Release == nil || c.Release.State.Over()) {
 		c.LastDeployedColor = manual.LastDeployedColor(ctx, p.store, doc)
 	}

@@ -63,7 +63,7 @@ func (b *metricList) addChannelMetrics(c *status.ChannelState) {
 	b.addHealthMetrics(c.Name, c.Board.Health)
 	if c.Release != nil {
 		b.addReleaseMetrics(c.Release)
-		b.addBool(releaseUnattended, c.HasNoRunner, c.Name)
+		b.addBool(releaseUnattended, c.Board.HasNoRunner, c.Name)
 	}
 }
 
