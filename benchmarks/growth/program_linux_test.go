@@ -66,12 +66,15 @@ func (p *program) measure(use func() time.Duration) cost {
 	return cost{use(), p.requests.Load() - requests, p.connections.Load() - connections}
 }
 
+// exitInProgress is the exit code of status during a release.
+const exitInProgress = 9
+
 // run measures a command that ends by itself.
 func (p *program) run(t *testing.T, line string) cost {
 	t.Helper()
 	cmd := p.command(t, line)
 	return p.measure(func() time.Duration {
-		if out, err := cmd.CombinedOutput(); err != nil {
+		if out, err := cmd.CombinedOutput(); err != nil && cmd.ProcessState.ExitCode() != exitInProgress {
 			t.Fatalf("bluegreen %s: %v\n%s", line, err, out)
 		}
 		return cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
