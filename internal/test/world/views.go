@@ -93,7 +93,7 @@ func (w *world) recordViews() {
 			return b.Verdict().String()
 		},
 	}
-	for _, name := range []string{"status", "get", "report", "status -o json", "get -o json", "report -o json"} {
+	for _, name := range []string{"status", "get", "report", "status -o json", "get -o json", "report -o json", "releases -o json"} {
 		displays[name] = func() string { return w.outputOf(append(strings.Fields(name), channelName)) }
 	}
 	for pause.For(w.traffic, viewInterval-panelDelay) {

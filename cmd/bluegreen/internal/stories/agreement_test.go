@@ -77,6 +77,7 @@ type moment struct {
 	t           *testing.T
 	status, get boardJSON
 	report      struct{ Users timeline.Users }
+	releases    []struct{ Failed int }
 }
 
 type boardJSON struct {
@@ -91,7 +92,7 @@ var textDisplays = []string{"status", "get", "report", "panel"}
 func newMoment(t *testing.T, v world.View) *moment {
 	t.Helper()
 	m := &moment{View: v, t: t}
-	for name, into := range map[string]any{"status": &m.status, "get": &m.get, "report": &m.report} {
+	for name, into := range map[string]any{"status": &m.status, "get": &m.get, "report": &m.report, "releases": &m.releases} {
 		if text := v.Texts[name+" -o json"]; json.NewDecoder(strings.NewReader(text)).Decode(into) != nil {
 			t.Fatalf("%s prints no JSON:\n%s", name, text)
 		}
@@ -133,6 +134,7 @@ func (m *moment) checkCounts(failures []time.Time, seen map[string]int) {
 	for name, users := range map[string]timeline.Users{"status": m.status.Users, "get": m.get.Users, "report": m.report.Users} {
 		checkFailed(m.t, name+" -o json", int(users.Failed), m.At, failures)
 	}
+	checkFailed(m.t, "releases -o json", m.releases[0].Failed, m.At, failures)
 	if m.status.Users.Failed > 2*m.Record.Watch().Tally.Failed+20 {
 		seen[momentOfFailures]++
 	}

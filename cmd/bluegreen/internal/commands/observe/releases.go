@@ -55,7 +55,7 @@ func listReleases(ctx context.Context, out *printer.Printer, s *store.Store, nam
 			return err
 		}
 	}
-	all, err := release.NewRunner(s).ReleasesSince(ctx, since, channels...)
+	all, err := status.ReadReleases(ctx, s, since, channels...)
 	if err == nil && len(all) == 0 && len(named) > 0 {
 		_, err = s.Document(ctx, named[0])
 	}
