@@ -12,7 +12,7 @@ import (
 // withSteadyFile runs a test next to a plan without a name and versions. Its gate fails while the file "bad" exists.
 func withSteadyFile(t *testing.T, test func(*testing.T, *testCLI)) {
 	t.Helper()
-	const file = "apiVersion: bluegreen/v1\nchannel: checkout\ndeploy: {command: ./deploy.sh}\nramp: {steps: [50], hold: 1s}\n" +
+	const file = "apiVersion: bluegreen/v1\nchannel: checkout\ndeploy: {command: ./deploy.sh}\nramp: {hold: 1s}\nidle: true\n" +
 		"gates: [{name: smoke, command: test ! -e bad}]\n"
 	withCLI(t, func(t *testing.T, d *testCLI) {
 		onFreshHost(t, map[string]string{"deploy.sh": deployScript, "release.yaml": file})

@@ -25,7 +25,7 @@ func TestNameFollowsFromTheVersionsAlone(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if p, err := ParseStored(text, "", Supplement{}); err != nil || p.Release != want || !maps.Equal(p.Deploy.Versions, versions) {
+			if p, err := Parse(text); err != nil || p.Release != want || !maps.Equal(p.Deploy.Versions, versions) {
 				t.Errorf("got %v for\n%s\nwant the name %s and the versions %v", err, text, want, versions)
 			}
 		}

@@ -75,7 +75,7 @@ var sections = []section{
 		"replicas": {"least number of processes for each colour, by service or service/colour", "1; after a deployment as many as were drained", "{order: 4, payment/blue: 2}", nil},
 		"config":   {"configuration documents that get new content", nil, "[{dataId: order.yaml, file: order.yaml}]", nil},
 		"drain":    {"shares of the first colour while it is drained, falling", nil, "{steps: [25]}", nil},
-		"deploy":   {"how new code is deployed; optional with `config`", requiredPerStage, "{command: ./deploy.sh}", nil},
+		"deploy":   {"how new code is deployed; optional with `config`", requiredPerStage, "{command: ./deploy.sh, versions: {order: 2.4.0}}", nil},
 		"ramp":     {"shares of the first colour with the new code, rising; 100 follows", "`doubling` from one request a second, with automatic holds", "{steps: [5, 50], hold: 2m}", nil},
 		"messages": {"how the consumers of the new code get work", nil, "{migrate: false}", nil},
 		"jobs":     {"how the jobs of the new code get work", nil, "{except: [order settle]}", nil},
