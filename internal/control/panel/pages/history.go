@@ -5,11 +5,11 @@ import (
 	"html/template"
 	"net/http"
 	"slices"
+	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/control/panel/auth"
 	"github.com/bluegreen-go/bluegreen/internal/control/panel/render"
 	"github.com/bluegreen-go/bluegreen/internal/control/panel/state"
-	"github.com/bluegreen-go/bluegreen/internal/control/release"
 	"github.com/bluegreen-go/bluegreen/internal/control/status"
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
 	"github.com/bluegreen-go/bluegreen/internal/control/store/transition"
@@ -48,7 +48,7 @@ func (h *HistoryHandler) Show(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	all, err := status.History(r.Context(), h.Store, name)
-	releases, listErr := release.NewRunner(h.Store).Releases(r.Context(), name)
+	releases, listErr := status.ReadReleases(r.Context(), h.Store, time.Time{}, name)
 	if err := cmp.Or(err, listErr); err != nil {
 		h.Writer.ShowErrorDetails(w, r, http.StatusBadGateway, Failure{Text: "error.nacos", Cause: err})
 		return
