@@ -21,12 +21,13 @@ func (a *App) startCensus(intended []string) {
 	}
 	lostcontext.Of(a.client).Plain.RecognizeGRPC(func(ctx context.Context) bool { return grpc.ServerTransportStreamFromContext(ctx) != nil })
 	id, recorder := a.client.Identity(), census.Of(a.client)
-	recorder.Enable(id.Color != sdk.Neutral, a.client.Recheck)
+	isMeasuring := id.Color != sdk.Neutral || id.Lane != ""
+	recorder.Enable(isMeasuring, a.client.Recheck)
 	for _, item := range intended {
 		recorder.Add(census.Intended, item)
 	}
 	a.client.AddPart(census.Section, sdk.SectionFunc(recorder.Section))
-	if id.Color == sdk.Neutral {
+	if !isMeasuring {
 		return
 	}
 	a.measuring.Go(func() {

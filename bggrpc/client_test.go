@@ -233,6 +233,19 @@ func TestLanesAndVersions(t *testing.T) {
 	gateway.wantAllCallsOnServer(inLane, "try")
 }
 
+func TestOtherRequestsAvoidLaneWithoutBaseline(t *testing.T) {
+	c := newCluster(t)
+	c.index.Lanes = map[string]sdk.Lane{"try": {Services: []string{"stock"}}}
+	c.publish(func(*sdk.Channel) {})
+	c.serve(sdk.Identity{Lane: "try"})
+	gateway := c.connect(1)
+	inLane, _ := gateway.Tracer().StartIn(t.Context(), "try", nil)
+	gateway.wantAllCallsOnServer(inLane, "try")
+	if reply, err := gateway.UnaryCall(t.Context(), &pb.SimpleRequest{}); err == nil || !strings.Contains(err.Error(), "runs only in lanes") {
+		t.Errorf("a request outside the lane got %v, %v; want an error that names the lanes", reply, err)
+	}
+}
+
 func TestCallsAvoidColorThatLacksTheInterface(t *testing.T) {
 	c := newCluster(t)
 	c.serve(sdk.Identity{Color: sdk.Blue})

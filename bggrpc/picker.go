@@ -75,13 +75,10 @@ func newPicker(process *process, record string, instances []*instance, children 
 // waits gets a new picker. Its errors have no status, so grpc-go applies WaitForReady and retries.
 func (p *picker) Pick(info balancer.PickInfo) (balancer.PickResult, error) {
 	p.process.recordCall(info.Ctx, info.FullMethodName)
-	if len(p.liveEndpoints.All()) == 0 {
-		if p.errorPicker != nil {
-			return p.errorPicker.Pick(info)
-		}
-		return balancer.PickResult{}, fmt.Errorf("bluegreen: Nacos lists no instance of service %s; check that the service is running and registers in this namespace and group", p.recordName)
-	}
 	c, _ := info.Ctx.Value(callKey{}).(*call)
+	if len(p.liveEndpoints.All()) == 0 || c == nil && len(p.liveEndpoints.Baseline()) == 0 {
+		return p.pickWithoutInstance(info)
+	}
 	if c == nil {
 		e, err := p.pickReady(p.liveEndpoints.Baseline())
 		if err != nil {
@@ -93,6 +90,9 @@ func (p *picker) Pick(info balancer.PickInfo) (balancer.PickResult, error) {
 	if d := picked.Decision; d.Refused {
 		return balancer.PickResult{}, fmt.Errorf("bluegreen: no live %s instance of service %s (channel %s, decided at revision %d, whenEmpty: fail)",
 			d.From, picked.Service, d.Channel, d.Revision)
+	}
+	if len(picked.Instances) == 0 {
+		return p.pickWithoutInstance(info)
 	}
 	e, err := p.pickReady(picked.Instances)
 	if err != nil {
@@ -107,6 +107,17 @@ func (p *picker) Pick(info balancer.PickInfo) (balancer.PickResult, error) {
 		result.Metadata = metadata.Pairs(tracing.Key, text, baggageKey, tracing.RenewBaggage(nil, text))
 	}
 	return result, err
+}
+
+// pickWithoutInstance returns the error of a call that no live instance may serve.
+func (p *picker) pickWithoutInstance(info balancer.PickInfo) (balancer.PickResult, error) {
+	switch {
+	case p.errorPicker != nil:
+		return p.errorPicker.Pick(info)
+	case len(p.liveEndpoints.All()) > 0:
+		return balancer.PickResult{}, fmt.Errorf("bluegreen: service %s runs only in lanes that do not serve this request; start the service outside the lanes", p.recordName)
+	}
+	return balancer.PickResult{}, fmt.Errorf("bluegreen: Nacos lists no instance of service %s; check that the service is running and registers in this namespace and group", p.recordName)
 }
 
 // instancesForMethod returns the live instances without those of a colour that lacks the interface of a method.
@@ -134,7 +145,7 @@ func (p *picker) viewWithoutColor(s serviceColor) *view.View[*endpoint] {
 	v := p.liveEndpoints
 	if left := slices.DeleteFunc(slices.Clone(v.All()), func(e *endpoint) bool {
 		return e.hasAdapter && e.class.Lane == "" && s == serviceColor{e.class.Service, e.class.Color}
-	}); len(left) > 0 {
+	}); slices.ContainsFunc(left, func(e *endpoint) bool { return e.class.Lane == "" }) {
 		v = view.New(left, classOfEndpoint)
 	}
 	p.viewsWithoutColor.Store(s, v)

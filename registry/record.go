@@ -135,6 +135,9 @@ func applyState(p *vo.RegisterInstanceParam, id sdk.Identity, want State) {
 	}
 	if id.Lane != "" {
 		meta[KeyLane] = id.Lane
+		if !isDubboRecord(meta) {
+			p.Weight = 0 // the clients of Nacos skip such an instance, also for balancers that ignore weights
+		}
 	}
 	meta[KeyService] = id.Service
 	meta[KeyProto] = Proto
@@ -152,6 +155,12 @@ func applyState(p *vo.RegisterInstanceParam, id sdk.Identity, want State) {
 		}
 	}
 	p.Metadata = meta
+}
+
+// isDubboRecord reports whether metadata belong to an application or an interface of dubbo-go. Its callers
+// replace the weight 0 of an instance by the default weight.
+func isDubboRecord(meta map[string]string) bool {
+	return meta["dubbo.metadata.revision"] != "" || meta["interface"] != ""
 }
 
 // isMethodWeight reports whether a key in dubbo-go's metadata is the weight of one method. Callers

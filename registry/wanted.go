@@ -14,7 +14,8 @@ const FullWeight = 100
 // Nacos hides disabled instances from all subscribers, but it does not hide instances with weight
 // 0. The weight is written twice, because dubbo-go 3.3.2 callers without the SDK use the metadata
 // key "weight" if they subscribe by interface, and the weight of the instance if they subscribe by
-// application. Both get the same value, but the instance gets at least 1.
+// application. Both get the same value, but the instance gets at least 1. In a lane, an instance
+// that does not belong to dubbo-go is registered with 0.
 type State struct {
 	Enabled    bool
 	Weight     int // the instance's weight, 1..10000; 0: both weights stay as registered
@@ -44,7 +45,7 @@ func (s State) String() string {
 // that they are disabled while [sdk.Rules.IsBarred] holds.
 //
 // A process in a lane is always enabled and has the lowest weight. Callers with the SDK find it by
-// its lane. Other callers send it few or no calls, like a colour with share 0.
+// its lane. Other callers send it no calls if they follow the weights.
 //
 // A process with a colour is disabled until it has read the rules, and while its colour is out.
 //

@@ -218,7 +218,7 @@ func (in *Installed) registerExtensions() {
 	for _, key := range []string{registry.KeyService, registry.KeyColor, registry.KeyLane, registry.KeyVersion, registry.KeyProto, registry.KeyMark} {
 		info.IncludeKeys.Add(key)
 	}
-	if id := in.tracer.Client().Identity(); id.Color != sdk.Neutral || id.Lane != "" {
+	if id := in.tracer.Client().Identity(); id.Color != sdk.Neutral {
 		// The metadata of an application are published only once, while the weight of the instance
 		// follows the rules. Callers in Java prefer a weight in the metadata, so it must not be
 		// there.
@@ -279,7 +279,7 @@ func (in *Installed) PostProcessServiceConfig(url *common.URL) {
 		url.SetParam(registry.KeyColor, id.Color.String())
 	}
 	if id.Lane != "" {
-		url.SetParam(registry.KeyLane, id.Lane)
+		addLane(url, id.Lane)
 	}
 	if id.Color != sdk.Neutral || id.Lane != "" {
 		in.weight.Store(url.GetParam(constant.WeightKey, ""))

@@ -69,13 +69,28 @@ func TestLanes(t *testing.T) {
 				}
 			}
 			leaked := 0
-			for tree, n := range outsider.Call("x.order", "", 200, 4).Replies {
+			for tree, n := range outsider.Call("x.order", "", 1000, 4).Replies {
 				if strings.Contains(tree, "f-1") {
 					leaked += n
 				}
 			}
-			if most := map[string]int{dubbotest.Interface: 0, dubbotest.Application: 8}[mode]; leaked > most {
-				t.Errorf("a caller without the SDK met the lane in %d of 200 calls, want at most %d", leaked, most)
+			if leaked > 0 {
+				t.Errorf("a caller without the SDK met the lane in %d of 1000 calls, want none", leaked)
+			}
+
+			blueOrder.Stop()
+			greenOrder.Stop()
+			eventually.True(t, "requests in no lane fail without a baseline", func() bool {
+				r := gateway.Call("x.order", "", 20, 1)
+				for tree := range r.Replies {
+					if strings.Contains(tree, "f-1") {
+						t.Fatalf("a request in no lane met the lane: %s", tree)
+					}
+				}
+				return len(r.Replies) == 0
+			})
+			if r := tester.Call("x.payment", "x.order", 20, 1); !allRepliesMatch(r, func(tree string) bool { return strings.Contains(tree, "order/f-1/") }) {
+				t.Errorf("requests of the lane without a baseline: %v, failed %v", r.Replies, r.Errors)
 			}
 		})
 	}

@@ -177,16 +177,18 @@ func (r *colorRouter) Route(invokers []base.Invoker, consumer *common.URL, inv b
 			return left
 		}
 	}
-	if c == nil || len(invokers) == 0 {
-		return r.instanceList.Baseline(invokers, r.classify)
-	}
-	if r.isDirect {
+	var left []base.Invoker
+	switch {
+	case c == nil || len(invokers) == 0:
+		left = r.instanceList.Baseline(invokers, r.classify)
+	case r.isDirect:
 		r.factory.tracer.Counters().Crossing("", "direct")
 		return invokers
+	default:
+		// Instances that the other routers exclude do not count as live here.
+		left = route.Pick(c, r.instanceList.Among(invokers, r.classify)).Instances
+		writeDecisions(r.factory.tracer, c.Trail(), invokers[0].GetURL(), inv)
 	}
-	defer writeDecisions(r.factory.tracer, c.Trail(), invokers[0].GetURL(), inv)
-	// Instances that the other routers exclude do not count as live here.
-	left := route.Pick(c, r.instanceList.Among(invokers, r.classify)).Instances
 	if len(left) == 0 && r.hasFixedList {
 		// The router above saw more instances in this group a moment ago. dubbo-go panics when it
 		// reports that the list of a group is empty.

@@ -63,6 +63,8 @@ func (cs *clusterList) pick(c *route.Call, invokers []base.Invoker) []base.Invok
 		return nil
 	case p.Service == "" && len(p.Instances) == len(m.view.All()):
 		return invokers
+	case len(p.Instances) == 0: // all instances are in lanes
+		return nil
 	}
 	if found := m.clustersWithInstances(p.Instances); len(found) > 0 {
 		return found

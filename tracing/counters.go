@@ -8,6 +8,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/bluegreen-go/bluegreen/internal/report/lanecount"
 	"github.com/bluegreen-go/bluegreen/internal/report/outcome"
 	"github.com/bluegreen-go/bluegreen/internal/request/lostcolor"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -31,6 +32,7 @@ type Counters struct {
 	outcomes                                               *outcome.Recorder  // of the client
 	lostColors                                             *lostcolor.Breaker // of the client
 	identity                                               sdk.Identity       // of the process
+	lane                                                   *lanecount.Counter // nil if the process is in no lane
 }
 
 // series identifies one count. Each table uses only some of the fields.

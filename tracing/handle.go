@@ -110,6 +110,7 @@ func (t *Trail) closeWith(r Result, isStream bool) {
 			r.Failed, r.Code, r.Cause = true, "", outcome.Incomplete
 		}
 		t.countOutcome(&r)
+		t.countInLane(r.Failed)
 	}
 	t.end()
 }

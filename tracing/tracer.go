@@ -42,6 +42,7 @@ type processState struct {
 	arrivalLog      arrivalLog
 	drainedHandlers atomic.Int64 // running calls of HandleWhileDrained
 	awaitWorkOnce   sync.Once    // registers the shutdown hook with the first call of Go
+	laneSectionOnce sync.Once
 	dns             dnsReport
 	traces          recentTraces
 }
@@ -54,8 +55,9 @@ func New(client *sdk.Client) *Tracer {
 	recorder, lostColors := outcome.RecorderOf(client), lostcolor.Of(client)
 	recorder.Logger.Store(client.Logger())
 	p := client.Shared(processKey{}, func() any {
-		return &processState{counters: Counters{outcomes: recorder, lostColors: lostColors, identity: client.Identity()}}
+		return &processState{counters: Counters{outcomes: recorder, lostColors: lostColors, identity: client.Identity(), lane: newLaneCounter(client)}}
 	}).(*processState)
+	p.reportLaneCounts(client)
 	return &Tracer{
 		client: client, counters: &p.counters, lostContexts: lostContextDetector(client, recorder), process: p,
 		dns: &p.dns, traces: &p.traces, census: censusRecorder(client), listDemand: listdemand.Of(client),

@@ -24,9 +24,9 @@ func TestHelp(t *testing.T) {
 		{line: "help", unwanted: "BLUE_GREEN_", want: []string{"\nCommands for a release by plan:\n", "--help", "\nMore help:\n"}},
 		{line: "help commands", unwanted: "Available Commands", want: []string{
 			"Release by plan:\n", "\n  abort ", "\n  apply ", "\n  plan ", "\n  promote ", "\n  rollback ",
-			"\nRelease manually:\n", "\n  close ", "\nObserve:\n", "\n  explain ", "\nTraffic rules:\n", "\n  gray ",
+			"\nRelease manually:\n", "\n  close ", "\nObserve:\n", "\n  explain ", "\nTraffic rules:\n", "\n  gray ", "\n  lane ",
 			"\nMessages and jobs:\n", "\n  mq ", "\nSet up:\n", "\n  version ",
-			"\nExtras:\n", "\n  check-traces ", "\n  lane ", "\n  line ", "\nFlags:\n", "--on-publish",
+			"\nExtras:\n", "\n  check-traces ", "\n  line ", "\nFlags:\n", "--on-publish",
 		}},
 		{line: "help connection", unwanted: "--note", want: []string{"--nacos ", "--tls-ca "}},
 		{line: "help environment", unwanted: "Usage", want: []string{"\n  BLUE_GREEN_NACOS_ADDR ", "\n  BLUE_GREEN_ON_PUBLISH "}},

@@ -8,6 +8,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/exit"
 	"github.com/bluegreen-go/bluegreen/sdk"
+	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
 func TestLaneCommands(t *testing.T) {
@@ -15,7 +16,16 @@ func TestLaneCommands(t *testing.T) {
 	withCLI(t, func(t *testing.T, d *testCLI) {
 		<-time.After(time.Minute)
 		d.mustRun("settings --jitter-max 0s")
-		d.mustRun("lane header x-lane")
+		for _, step := range [][2]string{
+			{"lane set f-1 order", "lane f-1 (order) is open only for requests that begin in its processes\n"},
+			{"lane set f-1 order payment --for user=ann,bob --for city=x", "lane f-1 (order, payment) is open for requests with user in ann, bob and city in x\n"},
+			{"lane header x-lane", ""},
+			{"lane set f-1 order --for user=ann", "lane f-1 (order) is open for requests with user in ann, or with the header x-lane: f-1\n"},
+		} {
+			if code, out, errs := d.run(step[0]); code != exit.OK || out+errs != step[1] {
+				t.Errorf("%s: got exit code %d and %q, want %q", step[0], code, out+errs, step[1])
+			}
+		}
 		d.expectExit("lane set f-1", exit.Failed, "a lane needs at least one service")
 		d.expectExit("lane set blue order", exit.Failed, "bad lane name")
 		d.expectExit("lane set f-1 order --parent f-0", exit.Failed, `there is no lane "f-0"`)
@@ -46,9 +56,17 @@ func TestLaneCommands(t *testing.T) {
 
 		tester := d.Start(sdk.Identity{Service: "order", Lane: "f-1", Host: "desk", Boot: "laned"})
 		<-time.After(time.Minute)
-		if got := d.mustRun("lane list"); !strings.Contains(got, "  order on desk -\n") || !strings.Contains(got, "no process yet: coupon\n") {
+		if got := d.mustRun("lane list"); !strings.Contains(got, "  order on desk -  its SDK does not count requests\n") || !strings.Contains(got, "no process yet: coupon\n") {
 			t.Errorf("lane list with a process: %s", got)
 		}
+		tracer := tracing.New(tester)
+		for i := range 5 {
+			_, trail := tracer.Receive(t.Context(), "@f-1#7", true)
+			tracer.Handle(trail, tracing.Operation{Name: "Place"}, func() tracing.Result { return tracing.Result{Failed: i < 2} })
+			<-time.After(time.Second)
+		}
+		<-time.After(15 * time.Second)
+		d.expectExit("lane list", exit.OK, "order on desk -  requests 5, failures 2\n")
 		d.expectExit("lane end f-1", exit.Refused, "it is the parent of f-2")
 		d.mustRun("lane end f-2")
 		tester.Activity().Lane("f-1").Begin(sdk.Neutral)

@@ -59,7 +59,7 @@ func testLaneCommandsRouteMessages(t *testing.T) {
 	c.runUntil("lint", "the consumers are there", func(_ int, said string) bool {
 		return strings.Contains(said, "messages of subscription stock@orders in lane f-1 are not delivered to the lane (bluegreen mq lanes)")
 	})
-	c.expect("lane set f-1 stock", exit.OK, "published revision 3 of the migration history, epoch 1")
+	c.expect("lane set f-1 stock", exit.OK, "lane f-1 (stock) is open")
 	c.runUntil("mq lanes", "the lane's process has its messages", matchesExitAndWords(exit.OK, "stock__lane_f-1  orders  lane f-1, backlog 0"))
 	doc, _ := srv.Config(sdk.Group, catalog.Migrations)
 	history, err := mq.ParseHistory(doc)

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/exit"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/jobstatus"
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
 	"github.com/bluegreen-go/bluegreen/internal/process/libversion"
@@ -174,6 +175,10 @@ var faultyFleets = map[string]faultyFleet{
 	"external-work":     {plant: func(f *testFleet) { f.guard(instancelist.Page{}) }},
 	"uncontrolled-work": {plant: func(f *testFleet) { f.report("order", census.Section, toJSON(f.t, census.Census{LacksRoutes: true})) }},
 	"lost-context":      {plant: func(f *testFleet) { f.report("gateway", lostcontext.Section, `["order"]`) }},
+	"lane-leak": {plant: func(f *testFleet) {
+		f.report("order", census.Section, toJSON(f.t, census.Census{Work: []census.Work{{Kind: census.Dubbo, Name: "shop.Order", Method: "Place", Senders: []string{"10.0.0.9"}}}}))
+		f.expectExit("lane set feature order", exit.OK, "warning: lane feature: order has callers without the SDK (shop.Order.Place from 10.0.0.9)")
+	}},
 	"workarounds-off": {plant: func(f *testFleet) {
 		f.report("order", libversion.Section, toJSON(f.t, []libversion.Loss{{Module: "rpc"}}))
 	}},

@@ -48,6 +48,7 @@ var (
 	textMaxHoldTooShort      = message.Declare("plan.max-hold-too-short", "%s is shorter than the hold time of %s")
 	textMissing              = message.Declare("plan.missing", "is missing")
 	textMustDecrease         = message.Declare("plan.must-decrease", "%s%% follows %s%%, but the shares must decrease and stay above 0")
+	textZeroStep             = message.Declare("plan.zero-step", "a ramp has no step of 0%%; to show a version only to testers or one tenant, use a lane: bluegreen lane set (docs/preview.md)")
 	textMustIncrease         = message.Declare("plan.must-increase", "%s%% follows %s%%, but the shares must increase and stay below %s%%")
 	textNeedsBound           = message.Declare("plan.needs-bound", "set min, max or compare")
 	textNeedsComparison      = message.Declare("plan.needs-comparison", "set ratio, difference or both")

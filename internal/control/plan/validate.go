@@ -79,6 +79,8 @@ func (r *Ramp) validate(v *validationErrors, field string, falling bool, end Per
 		switch {
 		case falling:
 			v.require(s > 0 && s < last, where, textMustDecrease, s, last)
+		case s == 0:
+			v.require(false, where, textZeroStep)
 		default:
 			v.require(s > last && s < end, where, textMustIncrease, s, last, end)
 		}

@@ -267,6 +267,10 @@ var codeChecks = []Check{{
 	Fault: "A service has callers, servers, consumers or timers without the SDK.", Remedy: "[Wire that work](services.md#find-oversights), or declare it.",
 	WhyNot: "It stops no step. The release stores it with its record, and `status` shows it.",
 }, {
+	Code: "lane-leak", Find: findLaneLeaks, Effects: Effects{Lint: Warn},
+	Fault: "Some callers can reach a lane with requests that do not belong to it.", Remedy: "See [who else can reach a lane](preview.md#who-else-can-reach-the-lane).",
+	WhyNot: "Lanes take no part in releases.",
+}, {
 	Code: "lost-context", Find: findLostContexts, Effects: Effects{Lint: Warn, Plan: Warn},
 	Fault: "A service makes calls without the context of a request.", Remedy: "Pass the context on, or begin background work with `Tracer.Start`.",
 	WhyNot: "It stops no step. The release stores it with its record, and `status` shows it.",

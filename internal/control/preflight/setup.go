@@ -3,7 +3,7 @@
 // call [Run].
 //
 //   - list.go has one row for each check. snapshot.go has the facts that checks may use.
-//   - documents.go, processes.go, registry.go, claims.go, addresses.go, messages.go, code.go and plan.go have the functions.
+//   - documents.go, processes.go, registry.go, claims.go, addresses.go, messages.go, code.go, lanes.go and plan.go have the functions.
 //
 // The wait until all processes have converged is no check. Package fleet has its blockers.
 package preflight

@@ -39,7 +39,7 @@ func (r *Runner) BeginStage(ctx context.Context, text, stage string) (*record.Re
 func checkNoOtherRelease(b *pendingRelease) error {
 	switch {
 	case b.hasUnfinishedRelease():
-		return textChannelDetail.NewError(b.channelDoc.Name, record.ErrRuns, b.previousRelease.Release())
+		return textOtherRelease.NewError(b.channelDoc.Name, record.ErrRuns, b.previousRelease.Release())
 	case b.channelDoc.IsActive():
 		return textFinishManualRelease.NewError(b.channelDoc.Name, record.ErrRuns)
 	}

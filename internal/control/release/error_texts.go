@@ -11,6 +11,7 @@ var (
 	textDocumentRefused     = message.Declare("run.document-refused", "release of document %s: %w: %s")
 	textFileMissing         = message.Declare("run.file-missing", "plan: config: %w: this process does not have the file %s; begin the release with bluegreen apply")
 	textFinishManualRelease = message.Declare("run.finish-manual-release", "channel %s: %w: a manual release is in progress; finish it first")
+	textOtherRelease        = message.Declare("run.other-release-or-lane", "channel %s: %w: %s; to preview a version for testers or one tenant meanwhile, use a lane: bluegreen lane set (docs/preview.md)")
 	textInNamedRelease      = message.Declare("run.in-named-release", "release %s of %s: %w")
 	textInReleases          = message.Declare("run.in-releases", "releases of %s: %w")
 	textInvalidField        = message.Declare("run.invalid-field", "plan: %s: %s")

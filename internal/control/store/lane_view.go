@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/bluegreen-go/bluegreen/internal/message"
+	"github.com/bluegreen-go/bluegreen/internal/report/lanecount"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -25,6 +26,8 @@ type LaneProcess struct {
 	Host    string `json:"host"`
 	Version string `json:"version,omitempty"`
 	Unnamed bool   `json:"unnamed,omitempty"` // the lane does not list its service, so the process gets no requests
+	// Counts is nil if the SDK of the process does not count its requests.
+	Counts *lanecount.Counts `json:"counts,omitempty"`
 }
 
 func (p LaneProcess) String() string { return p.Service + " on " + p.Host }
@@ -66,7 +69,11 @@ func buildViews(ix *sdk.Index, agents []sdk.Report) []LaneView {
 				undefined[id.Lane] = v
 			}
 		}
-		v.Processes = append(v.Processes, LaneProcess{id.Service, id.Host, id.Version, !slices.Contains(v.Services, id.Service)})
+		p := LaneProcess{Service: id.Service, Host: id.Host, Version: id.Version, Unnamed: !slices.Contains(v.Services, id.Service)}
+		if counts, _ := sdk.ReadSections[lanecount.Counts](&agents[i], lanecount.Section); len(counts) > 0 { // an invalid section counts as missing
+			p.Counts = &counts[0]
+		}
+		v.Processes = append(v.Processes, p)
 	}
 	views := make([]LaneView, 0, len(byName)+len(undefined))
 	for _, group := range []map[string]*LaneView{byName, undefined} {

@@ -48,7 +48,7 @@ func (l *List[T]) Among(instances []T, classify func(T) view.Class) *view.View[T
 	return view.New(instances, classify)
 }
 
-// Baseline returns those of the given instances that are in no lane, or all if there are none.
+// Baseline returns those of the given instances that are in no lane.
 // While the instances are all of the list, the result is the same slice in every call.
 func (l *List[T]) Baseline(instances []T, classify func(T) view.Class) []T {
 	v := l.view.Load()
@@ -78,7 +78,7 @@ func (l *List[T]) Blind(ch *sdk.Channel) []string {
 	v := l.view.Load()
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	hasHadInstances := v != nil && (len(v.All()) > 0 || len(l.seenServices) > 0)
+	hasHadInstances := v != nil && (len(v.Baseline()) > 0 || len(l.seenServices) > 0)
 	if !hasHadInstances {
 		return l.awaitedFirstInstance(ch)
 	}

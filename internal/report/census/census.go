@@ -50,7 +50,7 @@ const (
 type Census struct {
 	// Facts has sorted lists that only grow while the process runs.
 	Facts map[Fact][]string `json:"facts,omitempty"`
-	// IsMeasured means that Work is known. A process without a colour does not measure it.
+	// IsMeasured means that Work is known. Only a process with a colour or a lane measures it.
 	IsMeasured bool `json:"measured,omitempty"`
 	// Work lists what has arrived within [Memory].
 	Work []Work `json:"work,omitempty"`

@@ -54,7 +54,10 @@ type clients struct {
 
 // startClients numbers the requests step, 2*step and so on.
 func startClients(m *machine, address string, step int64) *clients {
-	client := &http.Client{Transport: &http.Transport{}}
+	return startClientsWith(m, &http.Client{Transport: &http.Transport{}}, address, step)
+}
+
+func startClientsWith(m *machine, client *http.Client, address string, step int64) *clients {
 	ctx, cancel := context.WithCancel(m.t.Context())
 	var running sync.WaitGroup
 	c := &clients{stop: func() { cancel(); running.Wait(); client.CloseIdleConnections() }}

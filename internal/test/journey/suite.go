@@ -72,6 +72,7 @@ func RunWithLogins(t *testing.T, servers Servers, logins *Logins, rows []Row) {
 			}
 			m.must(os.Symlink(filepath.Join(root, "examples/pipeline"), m.path("pipeline")))
 			m.must(os.Symlink(filepath.Join(root, "docs", entryPage), m.path(entryPage)))
+			m.must(os.Symlink(filepath.Join(root, "docs", previewPage), m.path(previewPage)))
 			if m.isCrowded = len(row.Chain) >= trainSize; m.isCrowded {
 				row.Chain = m.withSmallerPrograms(root, row.Chain)
 			}

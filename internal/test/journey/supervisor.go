@@ -88,6 +88,7 @@ type unit struct {
 	machine        *machine
 	role           script.Role
 	color, address string
+	lane           string
 	host           string                 // "": this machine
 	version        atomic.Value           // of the last start; "": it does not run
 	nacosAddress   atomic.Pointer[string] // of its next process; nil: that of the machine
@@ -98,7 +99,7 @@ type unit struct {
 	stop func()
 }
 
-func (u *unit) name() string { return u.role.Name + "@" + u.color }
+func (u *unit) name() string { return u.role.Name + "@" + u.color + u.lane }
 
 func (u *unit) restart() {
 	u.mu.Lock()
@@ -152,7 +153,7 @@ func (u *unit) runOnce(ctx context.Context, version string) {
 		cmd.Path, cmd.Args = wrapper.Path, wrapper.Args
 	}
 	cmd.Env = append(cmd.Env, roleVariable(role), versionPrefix+version, "BLUE_GREEN_COLOR="+u.color, "BLUE_GREEN_SERVICE="+role.Name,
-		"LISTEN="+u.address, "NAME="+role.Name+"/"+version, "BLUE_GREEN_INTENDED="+role.Intends)
+		"LISTEN="+u.address, "NAME="+role.Name+"/"+version, "BLUE_GREEN_INTENDED="+role.Intends, "BLUE_GREEN_LANE="+u.lane)
 	if address := u.nacosAddress.Load(); address != nil {
 		cmd.Env = append(cmd.Env, nacosAddressPrefix+*address)
 	}

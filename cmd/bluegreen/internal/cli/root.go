@@ -51,7 +51,7 @@ var firstCommands = []string{
 }
 
 // extraCommands are listed as extras, which no release needs, although their packages belong to other sections.
-var extraCommands = []string{"lane", "check-traces"}
+var extraCommands = []string{"check-traces"}
 
 const rootDescription = `bluegreen controls blue-green releases of microservices. It publishes traffic
 rules in Nacos, one safe step at a time, and waits until all processes follow.

@@ -30,6 +30,8 @@ type Flags struct {
 	Timeout, MaxSendDelay time.Duration
 	// DiscardsBacklog selects [handover.WithDiscardedBacklog].
 	DiscardsBacklog bool
+	// IsBrief leaves out the revisions of the migration history. Waits appear only as the activity of the command.
+	IsBrief bool
 
 	removedBrokers    []string
 	ignoreDeadLetters bool
@@ -90,7 +92,7 @@ func withBrokers(client *session.Client, s *store.Store, conn *connect.Connectio
 		return exit.AsUsageError(err)
 	}
 	defer disconnect()
-	opts = append(opts, handover.WithObserver(newEventLogger(client)), handover.WithGoneBrokers(f.removedBrokers...))
+	opts = append(opts, handover.WithObserver(newEventLogger(client, f.IsBrief)), handover.WithGoneBrokers(f.removedBrokers...))
 	if f.ignoreDeadLetters {
 		opts = append(opts, handover.WithoutDeadLetterCheck())
 	}
@@ -104,11 +106,15 @@ func withBrokers(client *session.Client, s *store.Store, conn *connect.Connectio
 }
 
 // newEventLogger returns a function that prints the progress of a step. It prints each line only once.
-func newEventLogger(client *session.Client) func(handover.Event) {
+func newEventLogger(client *session.Client, isBrief bool) func(handover.Event) {
 	logged := map[string]bool{}
 	return func(e handover.Event) {
 		switch e := e.(type) {
-		case handover.Published, handover.Kept:
+		case handover.Published:
+			if !isBrief {
+				fmt.Fprintln(client.Out.Stderr, e)
+			}
+		case handover.Kept:
 			fmt.Fprintln(client.Out.Stderr, e)
 		case handover.Waiting:
 			lines := []string{"waiting for " + e.What}
@@ -120,7 +126,7 @@ func newEventLogger(client *session.Client) func(handover.Event) {
 			}
 			client.Activity.Set(e.String(), 0)
 			for _, l := range lines {
-				if !logged[l] {
+				if !isBrief && !logged[l] {
 					logged[l] = true
 					fmt.Fprintln(client.Out.Stderr, l)
 				}

@@ -4,6 +4,7 @@
 //   - process.go reads the evidence in a report, and controlled.go lists the work that follows the colours.
 //   - senders.go finds work that no reporting process has sent, and inside.go what runs without the SDK.
 //   - origins.go finds where requests begin, and the servers in which they begin without the SDK.
+//   - lanes.go finds the callers that can reach a lane with requests that do not belong to it.
 //   - messages.go has all texts.
 package coverage
 

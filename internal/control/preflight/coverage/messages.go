@@ -74,3 +74,11 @@ var (
 	remedyCallee      = message.Declare("coverage.remedy.callee", "add the called service to a channel, or remove its BLUE_GREEN_COLOR")
 	remedyDeclare     = message.Declare("coverage.remedy.declare", "if this is intended, add %s to the variable %s of %s")
 )
+
+// Texts of [FindLaneLeaks].
+var (
+	leakPlainCallers   = message.Declare("coverage.leak.callers", "%s has callers without the SDK (%s from %s): they reach the lane with any request if they ignore the weights in Nacos, or if %s runs only in lanes")
+	leakOldCallers     = message.Declare("coverage.leak.old-callers", "%s runs only in lanes, so its callers with SDK 0.9.0 or earlier (%s) send all their requests to a lane")
+	remedyPlainCallers = message.Declare("coverage.remedy.leak-callers", "link the SDK into these callers, or let them balance by weight")
+	remedyOldCallers   = message.Declare("coverage.remedy.leak-old-callers", "start %s outside the lanes, or upgrade the SDK of these callers")
+)

@@ -32,15 +32,15 @@ func (a *analysis) arrivals(kinds ...census.Kind) (all []census.Work) {
 func (a *analysis) findPlainCallers() {
 	var names, methods, hosts []string
 	for _, w := range a.arrivals(census.GRPC, census.Dubbo, census.HTTP) {
-		callers, name := a.routingServices(w), cmp.Or(w.Name, string(w.Kind))
-		strangers := filter(w.Senders, func(host string) bool { return a.isHostWithoutCaller(host, callers, w) })
+		strangers, hasCaller := a.sendersWithoutSDK(w)
+		name := cmp.Or(w.Name, string(w.Kind))
 		switch {
-		case len(callers) > 0 && len(strangers) == 0:
+		case hasCaller && len(strangers) == 0:
 			continue
 		case a.isIntended(census.PlainCallers, name), len(strangers) == 0 && slices.ContainsFunc(a.all, (*process).isGuard):
 			a.hasWeightedCallers = true // a guard does not know what its instances call
 			continue
-		case len(callers) == 0:
+		case !hasCaller:
 			strangers = w.Senders
 		}
 		names, methods, hosts = append(names, name), append(methods, describeMethod(w)), append(hosts, strangers...)
@@ -48,6 +48,13 @@ func (a *analysis) findPlainCallers() {
 	if len(names) > 0 {
 		a.addGap(census.PlainCallers, sortedSet(names), gapCallers.New(a.service, list(methods), a.describeSenders(sortedSet(hosts))), remedyCallers)
 	}
+}
+
+// sendersWithoutSDK returns the hosts that have sent a call although none of their processes has a client with the SDK
+// for it. hasCaller reports whether any process has such a client.
+func (a *analysis) sendersWithoutSDK(w census.Work) (hosts []string, hasCaller bool) {
+	callers := a.routingServices(w)
+	return filter(w.Senders, func(host string) bool { return a.isHostWithoutCaller(host, callers, w) }), len(callers) > 0
 }
 
 func describeMethod(w census.Work) string {

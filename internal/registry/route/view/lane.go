@@ -9,8 +9,7 @@ import (
 // serviceLane identifies the instances of one service in one lane.
 type serviceLane struct{ service, lane string }
 
-// separateLanes separates the instances that are in a lane. Requests outside the lane reach them only
-// if there are no other instances.
+// separateLanes separates the instances that are in a lane. Requests outside the lane never reach them.
 func (v *View[T]) separateLanes() {
 	v.baselineInstances = v.instances
 	isLaned := func(x T) bool { return v.classByInstance[x].Lane != "" }
@@ -29,13 +28,10 @@ func (v *View[T]) separateLanes() {
 			base = append(base, x)
 		}
 	}
-	if len(base) > 0 {
-		v.baselineInstances = base
-	}
+	v.baselineInstances = base
 }
 
-// Baseline returns the instances that are in no lane, or all if there are none. The slice must not
-// be modified.
+// Baseline returns the instances that are in no lane. The slice must not be modified.
 func (v *View[T]) Baseline() []T { return v.baselineInstances }
 
 // instancesForLane returns the instances for requests of a lane, and the lane that they belong to. An empty

@@ -33,9 +33,16 @@ func TestPickInLanes(t *testing.T) {
 		{"the parent names the service", "stock//1 stock//2@next", "f-1", "stock//2@next", "next", false},
 		{"a lane that does not name the service", "coupon//1 coupon//2@f-1", "f-1", "coupon//1", "", false},
 		{"a service behind the same interface", "order/blue/1 stock//2@next", "f-1", "stock//2@next", "next", false},
-		{"there are only others in a lane", "order//3@f-2", "", "order//3@f-2", "", false},
+		{"only a lane has instances", "order//3@f-1", "", "", "", false},
+		{"only another lane has instances", "order//3@f-2", "f-1", "", "", true},
+		{"the lane needs no baseline", "order//3@f-1", "f-1", "order//3@f-1", "f-1", false},
 	} {
 		v := New(strings.Fields(c.instances), classifyLane)
+		v.Lists(func(list []string) {
+			if len(list) == 0 {
+				t.Errorf("%s: a list is empty, but balancers identify a list by its first element", c.name)
+			}
+		})
 		req := sdk.Request{Carried: blue, Lane: c.lane}
 		for range 2 { // a cached result must not be one of another lane
 			got := v.Pick(rules, sdk.Caller{}, req, sdk.Decision{})

@@ -27,7 +27,7 @@ type Class struct {
 // concurrently.
 type View[T comparable] struct {
 	instances             []T
-	baselineInstances     []T                 // those in no lane; all, if there are none
+	baselineInstances     []T                 // those in no lane
 	instancesByLane       map[serviceLane][]T // nil: no instance is in a lane
 	serviceNames          []string            // services with an instance, if an instance is in a lane
 	classByInstance       map[T]Class
@@ -98,7 +98,7 @@ func (v *View[T]) Lists(f func([]T)) {
 	if len(v.instances) > 0 {
 		f(v.instances)
 	}
-	if len(v.baselineInstances) != len(v.instances) {
+	if n := len(v.baselineInstances); n > 0 && n < len(v.instances) {
 		f(v.baselineInstances)
 	}
 	for _, list := range v.instancesByLane {
@@ -146,7 +146,7 @@ func (v *View[T]) OnlyService() string {
 
 // Picked is the result of [View.Pick].
 type Picked[T comparable] struct {
-	Instances []T          // the instances that the call may go to; must not be modified
+	Instances []T          // the instances that the call may go to, possibly none; must not be modified
 	Decision  sdk.Decision // zero: the call has no colour
 	Service   string       // the service that decided; several services of one channel are separated by commas
 	Ambiguous bool         // the list contains services of two active channels, so the call has no colour

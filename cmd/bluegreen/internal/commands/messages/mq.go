@@ -113,7 +113,7 @@ func newLanesCommand(g *session.Globals) *cobra.Command {
 	client := g.NewClient()
 	var f migration.Flags
 	cmd := &cobra.Command{
-		Use: "lanes", Short: "Create the consumer groups that lanes need, and show them (extra)",
+		Use: "lanes", Short: "Create the consumer groups that lanes need, and show them",
 		Long: `This command creates the consumer groups of all lanes, as "lane set" does for one. Use it for
 subscriptions that are newer than the lane, or if RocketMQ was not available when the lane was
 opened. It shows the groups and their members.`,

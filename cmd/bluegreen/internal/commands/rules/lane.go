@@ -2,9 +2,10 @@ package rules
 
 import (
 	"context"
-	"errors"
+	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -15,6 +16,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/printer"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/session"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/usage"
+	"github.com/bluegreen-go/bluegreen/internal/control/preflight/coverage"
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
 	"github.com/bluegreen-go/bluegreen/internal/input/value"
 	"github.com/bluegreen-go/bluegreen/internal/rocketmq/handover"
@@ -23,11 +25,12 @@ import (
 )
 
 func newLaneCommand(g *session.Globals) *cobra.Command {
-	cmd := usage.NewParentCommand("lane", "Run other versions of some services for selected requests",
+	cmd := usage.NewParentCommand("lane", "Preview a version for testers or one tenant, without a release",
 		newLaneSetCommand(g), newLaneListCommand(g), newLaneEndCommand(g), newLaneHeaderCommand(g))
-	cmd.Long = `A lane has its own versions of some services, for example to test a feature. Deploy only
+	cmd.Long = `A lane has its own versions of some services, for example to preview a feature. Deploy only
 these services, with BLUE_GREEN_LANE set to the name of the lane. Requests in the lane
-reach them, and the usual instances of all other services.`
+reach them, and the usual instances of all other services. A lane blocks no release.
+docs/preview.md is the guide.`
 	return cmd
 }
 
@@ -41,21 +44,29 @@ func newLaneSetCommand(g *session.Globals) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "set LANE SERVICE...", Short: "Open or change a lane",
 		Long: `This command opens a lane for the services that are deployed in it, or changes an open lane.
-Requests enter the lane by the header of "bluegreen lane header", if they start in a process of
-the lane, or by their attributes: --for user=ann,bob, or conditions from a file.
+Requests enter the lane by their attributes: --for user=ann,bob, or conditions from a file. They
+also enter it if they start in a process of the lane, or by the header of "bluegreen lane header".
+
+Each call replaces the services and the conditions. To take a user out at once, repeat the
+command without that user.
 
 From now on, processes of the lane also consume its RocketMQ messages.`,
 		Example: "bluegreen lane set coupons order payment --for user=ann,bob",
 		Args:    usage.RequireFirstArg("LANE", 1+maxServiceArguments),
 		RunE: func(cmd *cobra.Command, args []string) error {
+			f.IsBrief = !client.IsDryRun
 			l.Services = value.Names(strings.Join(args[1:], " "))
 			var err error
 			if l.When, err = readLaneConditions(g.Out, attributes, conditionFile); err != nil {
 				return err
 			}
 			return client.WithStore(cmd.Context(), func(s *store.Store, c *connect.Connection) error {
+				ix, err := s.Index(cmd.Context())
+				if err != nil {
+					return err
+				}
 				if !isNew {
-					if err := checkServiceNameTypos(cmd.Context(), s, args[0], l.Services); err != nil {
+					if err := checkServiceNameTypos(cmd.Context(), s, ix, args[0], l.Services); err != nil {
 						return err
 					}
 				}
@@ -71,11 +82,18 @@ From now on, processes of the lane also consume its RocketMQ messages.`,
 				if err != nil {
 					return err
 				}
-				err = migration.SyncLaneGroups(cmd.Context(), client, s, c, &f)
-				if err != nil {
-					g.Out.Logf("lane %s is open, but its messages may still go to processes outside the lane; to complete the setup, run bluegreen mq lanes\n", args[0])
+				for _, leak := range coverage.FindLaneLeaks(l.Services, reports, time.Now()) {
+					g.Out.Logf("warning: lane %s: %s (%s)\n", args[0], leak.Text, leak.Remedy)
 				}
-				return g.Out.EncodeIfStructured(map[string]any{"lane": args[0], "services": l.Services}, err)
+				if err := migration.SyncLaneGroups(cmd.Context(), client, s, c, &f); err != nil {
+					g.Out.Logf("%s\nits messages may still go to processes outside the lane; to complete the setup, run bluegreen mq lanes\n", describeOpenLane(args[0], l, ix, client.IsDryRun))
+					return err
+				}
+				if g.Out.IsStructured() {
+					return g.Out.Encode(map[string]any{"lane": args[0], "services": l.Services})
+				}
+				g.Out.Printf("%s\n", describeOpenLane(args[0], l, ix, client.IsDryRun))
+				return nil
 			})
 		},
 	}
@@ -86,6 +104,28 @@ From now on, processes of the lane also consume its RocketMQ messages.`,
 	f.AddBrokerFlags(cmd.Flags())
 	f.AddTimeoutFlag(cmd.Flags())
 	return client.Bind(cmd, session.WriteFlags|session.FlagDryRun)
+}
+
+// describeOpenLane says in one line that a lane is open, and which requests enter it.
+func describeOpenLane(name string, l sdk.Lane, ix *sdk.Index, isDryRun bool) string {
+	var conditions, ways []string
+	for _, c := range l.When {
+		conditions = append(conditions, c.String())
+	}
+	if len(conditions) > 0 {
+		ways = append(ways, "with "+strings.Join(conditions, " and "))
+	}
+	if header := ix.Settings.LaneHeader; header != "" {
+		ways = append(ways, fmt.Sprintf("with the header %s: %s", header, name))
+	}
+	state, requests := "is open", "only for requests that begin in its processes"
+	if len(ways) > 0 {
+		requests = "for requests " + strings.Join(ways, ", or ")
+	}
+	if isDryRun {
+		state = "would be open"
+	}
+	return fmt.Sprintf("lane %s (%s) %s %s", name, strings.Join(l.Services, ", "), state, requests)
 }
 
 // readLaneConditions returns the conditions from --for and from the file of --when.
@@ -114,10 +154,9 @@ func readLaneConditions(out *printer.Printer, attributes []string, file string) 
 
 // checkServiceNameTypos refuses a service that is unknown but similar to a known one. Other unknown
 // services are accepted, because a feature may add a service after its lane is open.
-func checkServiceNameTypos(ctx context.Context, s *store.Store, lane string, services []string) error {
+func checkServiceNameTypos(ctx context.Context, s *store.Store, ix *sdk.Index, lane string, services []string) error {
 	known, err := s.KnownServices(ctx)
-	ix, indexErr := s.Index(ctx)
-	if err := errors.Join(err, indexErr); err != nil {
+	if err != nil {
 		return err
 	}
 	for _, name := range services {
@@ -137,7 +176,9 @@ const maxServiceArguments = 256
 func newLaneListCommand(g *session.Globals) *cobra.Command {
 	client := g.NewClient()
 	return client.Bind(&cobra.Command{
-		Use: "list", Short: "List the lanes and their processes",
+		Use: "list", Short: "List the lanes, their processes, and the requests and failures of each",
+		Long: `This command lists the lanes and their processes. Each process counts the calls, messages and runs
+of jobs that it has handled since its start. It reports new counts about every 10 seconds.`,
 		Example: "bluegreen lane list",
 		Args:    usage.ExactArgs(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -178,7 +219,11 @@ func printLane(out *printer.Printer, l *store.LaneView) {
 		if p.Unnamed && len(l.Services) > 0 {
 			note = "  the lane does not list this service"
 		}
-		out.Printf("  %s %s%s\n", p, printer.DashIfEmpty(p.Version), note)
+		counts := "its SDK does not count requests"
+		if p.Counts != nil {
+			counts = fmt.Sprintf("requests %d, failures %d", p.Counts.Requests, p.Counts.Failures)
+		}
+		out.Printf("  %s %s  %s%s\n", p, printer.DashIfEmpty(p.Version), counts, note)
 	}
 	if len(l.Missing) > 0 && !l.Closing {
 		out.Printf("  no process yet: %s\n", strings.Join(l.Missing, ", "))
@@ -211,7 +256,12 @@ If the command times out, run it again. Delayed messages can take hours.`,
 					return err
 				}
 				g.Out.Logf("lane %s has no more requests in flight; stop its processes\n", args[0])
-				return g.Out.EncodeIfStructured(map[string]any{"lane": args[0], "deleted": true}, s.RemoveLane(cmd.Context(), args[0]))
+				client.Activity.Set("waiting for the processes of the lane to stop", 0)
+				err := s.RemoveLane(cmd.Context(), args[0])
+				if err == nil && !g.Out.IsStructured() {
+					g.Out.Printf("lane %s is deleted\n", args[0])
+				}
+				return g.Out.EncodeIfStructured(map[string]any{"lane": args[0], "deleted": true}, err)
 			})
 		},
 	}
