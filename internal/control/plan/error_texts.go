@@ -56,7 +56,7 @@ var (
 	textNeedsHealthGate      = message.Declare("plan.needs-health-gate", "needs the health gate; enable the gate, or remove the field")
 	textNeedsLogLimit        = message.Declare("plan.needs-log-limit", "set max, perRequest or both")
 	textNeedsMethod          = message.Declare("plan.needs-method", "needs one of command, url and manual")
-	textNeedsNameOrVersions  = message.Declare("plan.needs-name-or-versions", "is missing, and the plan has no versions from which a name follows; write deploy.versions, or add --set SERVICE=VERSION to the command")
+	textNeedsNameOrVersions  = message.Declare("plan.needs-name-or-versions", "the plan has neither a name nor versions; add --set SERVICE=VERSION to the command, or write deploy.versions")
 	textNeedsSteps           = message.Declare("plan.needs-steps", "needs a step to grow to; add steps: doubling")
 	textNeedsWarmupCheck     = message.Declare("plan.needs-warmup-check", "set at least one of uptime, url and command")
 	textNegative             = message.Declare("plan.negative", "is negative")
