@@ -38,9 +38,8 @@ func previewRow() Row {
 	return Row{Name: "lane/preview next to a release", Chain: chain, IsShort: true, Steps: func(j *Journey) {
 		j.write("release.yaml", previewPlan)
 		p := &preview{Journey: j, tenants: []*tenant{{clients: j.clients}}, versions: combination{}}
-		for i, name := range []string{"qa", "acme", "other"} {
-			p.tenants = append(p.tenants, j.startTenant(name, -[]int64{1, 1e5, 1e10}[i]))
-		}
+		// The numbers of all requests differ, and fit into the 32 bits that the gRPC service passes on.
+		p.tenants = append(p.tenants, j.startTenant("qa", -1), j.startTenant("acme", -20_000), j.startTenant("other", 100_000))
 		transcript.Run(j.t, j.path(previewPage), p.typeCommand)
 		p.judgeTenants()
 	}}
