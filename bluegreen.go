@@ -41,6 +41,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/internal/process/fatal"
 	"github.com/bluegreen-go/bluegreen/internal/process/meters"
+	"github.com/bluegreen-go/bluegreen/internal/process/mode"
 	"github.com/bluegreen-go/bluegreen/internal/report/selfreport"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
@@ -69,6 +70,10 @@ type App struct {
 // and those of its first reference, selects the one with the other processes of the service, and
 // logs its choice. Start does not wait until Nacos is available. If BLUE_GREEN_PROBE_ADDR is set,
 // Start serves /healthz and /readyz at that address.
+//
+// A test passes [WithLocal], and a laptop sets [EnvLocal]; the App then needs no server. If the program
+// imports package rpc, dubbo-go belongs to one App at a time. Start returns an error while another App
+// has it, except with WithLocal or [WithSource].
 func Start(service string, opts ...Option) (*App, error) {
 	c, err := newConfig(service, opts)
 	if err != nil {
@@ -79,6 +84,7 @@ func Start(service string, opts ...Option) (*App, error) {
 	if err := a.createClient(c); err != nil {
 		return nil, err
 	}
+	mode.Set(a.client, c.mode)
 	var cancel context.CancelFunc
 	a.ctx, cancel = context.WithCancel(fatal.Context(a.client))
 	a.client.OnShutdown(sdk.StopJobs, "start", func(context.Context) error {
@@ -96,13 +102,16 @@ func Start(service string, opts ...Option) (*App, error) {
 	}
 	a.startCensus(c.intended)
 	a.watchEnvironments()
-	if err := a.serveProbes(); err != nil {
+	if err := a.serveProbes(c.probeAddress); err != nil {
 		return nil, errors.Join(err, a.Stop())
 	}
 	for _, attachTo := range c.adapters() {
 		if err := attachTo(adapterHost{a}); err != nil {
 			return nil, errors.Join(fmt.Errorf("bluegreen: %w", err), a.Stop())
 		}
+	}
+	if c.mode.IsLocal {
+		a.finishLocalStart(c.mode)
 	}
 	return a, nil
 }
@@ -154,8 +163,12 @@ func (a *App) Metrics(meter metric.Meter) error { return meters.Of(a.client).Use
 // If f returns an error, the process logs it and stops.
 //
 // OnNacos is for code that opens its own connection to Nacos. Jobs do not need it: see cron.Add and
-// cron.AddShards.
+// cron.AddShards. A local App has no Nacos, so it logs that and never calls f.
 func (a *App) OnNacos(f func(nacos.Config) error) {
+	if mode.Of(a.client).IsLocal {
+		a.client.Logger().Info("bluegreen: a local App has no Nacos, so it skips a function of OnNacos")
+		return
+	}
 	go func() {
 		select {
 		case <-a.nacosConn.opened:

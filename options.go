@@ -6,6 +6,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/internal/input/value"
 	"github.com/bluegreen-go/bluegreen/internal/process/attach"
+	"github.com/bluegreen-go/bluegreen/internal/process/mode"
 	"github.com/bluegreen-go/bluegreen/internal/report/census"
 	"github.com/bluegreen-go/bluegreen/internal/request/healthcheck"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -35,6 +36,8 @@ type config struct {
 	stopLimit     time.Duration
 	skipAdapters  bool
 	intended      []string // the items of census.Env
+	probeAddress  string   // "": no server for probes
+	mode          mode.Mode
 }
 
 // WithNacos sets the Nacos that contains the rules. Start uses it before the one in dubbo-go's
@@ -58,7 +61,8 @@ func WithIdentity(id sdk.Identity) Option {
 
 // WithSource makes the process read the rules from a source instead of Nacos, such as an
 // [sdk.MemorySource] in a test. Control does not see such a process, and the process does not store
-// its rules in a file.
+// its rules in a file. Its timed jobs run only with [WithLocal]. If another App has dubbo-go, this one
+// starts without it.
 func WithSource(s sdk.Source) Option { return optionFunc(func(c *config) { c.source = s }) }
 
 // WithoutAdapters prevents Start from attaching adapters. It is for programs that set them up
@@ -71,33 +75,50 @@ func newConfig(service string, opts []Option) (c config, err error) {
 	for _, o := range opts {
 		o.apply(&c)
 	}
-	if text := value.Getenv(EnvStopLimit); text != "" {
-		if c.stopLimit, err = value.Duration(text); err != nil {
-			return c, fmt.Errorf("bluegreen: %s: %w", EnvStopLimit, err)
+	c.mode.HasOwnSource = c.source != nil
+	if !c.mode.IgnoresEnvironment {
+		if err := c.readEnvironment(service); err != nil {
+			return c, err
 		}
+	} else if c.identity == nil {
+		c.identity = &sdk.Identity{Service: service}
 	}
 	if c.stopLimit <= 0 {
 		return c, fmt.Errorf("bluegreen: the stop limit must be positive, got %v", c.stopLimit)
 	}
+	if c.mode.IsLocal && c.source == nil {
+		c.source, err = sdk.NewMemorySource()
+	}
+	return c, err
+}
+
+// readEnvironment applies the environment variables.
+func (c *config) readEnvironment(service string) (err error) {
+	if text := value.Getenv(EnvStopLimit); text != "" {
+		if c.stopLimit, err = value.Duration(text); err != nil {
+			return fmt.Errorf("bluegreen: %s: %w", EnvStopLimit, err)
+		}
+	}
 	if _, err := healthcheck.FromEnv(); err != nil {
-		return c, fmt.Errorf("bluegreen: %w", err)
+		return fmt.Errorf("bluegreen: %w", err)
 	}
 	if c.intended, err = census.ParseIntended(value.Getenv(census.Env)); err != nil {
-		return c, fmt.Errorf("bluegreen: %w", err)
+		return fmt.Errorf("bluegreen: %w", err)
 	}
 	if c.identity == nil {
 		id, err := sdk.IdentityFromEnv(service)
 		if err != nil {
-			return c, err
+			return err
 		}
 		c.identity = &id
 	}
-	return c, nil
+	c.probeAddress = value.Getenv(envProbeAddress)
+	return c.readLocalVariable()
 }
 
 // adapters returns the adapters to attach.
 func (c *config) adapters() []attach.Adapter {
-	if c.skipAdapters {
+	if c.skipAdapters || c.mode.IsLocal {
 		return nil
 	}
 	return attach.All()

@@ -8,7 +8,6 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/input/value"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/sdk/health"
 )
@@ -19,10 +18,9 @@ const envProbeAddress = "BLUE_GREEN_PROBE_ADDR"
 // probeHeaderTimeout limits the time in which a client must send its request.
 const probeHeaderTimeout = 10 * time.Second
 
-// serveProbes serves /healthz and /readyz until the last phase of the stop, if the environment has an
-// address for them. It does not serve /state, which contains host names.
-func (a *App) serveProbes() error {
-	address := value.Getenv(envProbeAddress)
+// serveProbes serves /healthz and /readyz until the last phase of the stop, unless the address is
+// empty. It does not serve /state, which contains host names.
+func (a *App) serveProbes(address string) error {
 	if address == "" {
 		return nil
 	}

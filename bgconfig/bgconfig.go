@@ -18,6 +18,7 @@ import (
 	"fmt"
 
 	"github.com/bluegreen-go/bluegreen/internal/input/value"
+	"github.com/bluegreen-go/bluegreen/internal/process/mode"
 	"github.com/bluegreen-go/bluegreen/internal/report/appconfig"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
@@ -39,10 +40,13 @@ var errNoAddress = errors.New("bgconfig: the address of Nacos is unknown; set " 
 // Open blocks until the process has its rules. If Nacos is unavailable, it uses the last-good file
 // after the client's start timeout. It returns an error if the document does not exist, or if the
 // content for the colour of the process is unavailable. If the document disappears later, its last
-// content stays in use.
+// content stays in use. A local App has no Nacos, and gets an error.
 func Open(app App, group, dataID string) (*Document, error) {
 	if dataID == "" || appconfig.IsEncrypted(dataID) {
 		return nil, fmt.Errorf("bgconfig: invalid data ID %q: want the name of a document that is not encrypted", dataID)
+	}
+	if mode.Of(app.Client()).IsLocal {
+		return nil, fmt.Errorf("bgconfig: document %s: a local App has no Nacos; read the configuration from a file, or run with a Nacos such as that of bluegreen dev", dataID)
 	}
 	p := processOf(app.Client())
 	cfg, err := p.nacosConfig(app)

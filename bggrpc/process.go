@@ -60,8 +60,8 @@ type processKey struct{}
 func processOf(app App) *process {
 	client := app.Tracer().Client()
 	recorder := census.Of(client)
+	checks, _ := healthcheck.Of(client) // bluegreen.Start has returned the error
 	p := client.Shared(processKey{}, func() any {
-		checks, _ := healthcheck.FromEnv() // bluegreen.Start has returned the error
 		return &process{
 			app: app, tracer: app.Tracer(), client: client, census: recorder, stop: newServerStop(), healthChecks: checks,
 			subscriptions: map[directory.Location]*recordSubscription{}, resolvers: map[*nacosResolver]bool{},

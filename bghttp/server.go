@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"slices"
 
+	"github.com/bluegreen-go/bluegreen/internal/process/mode"
 	"github.com/bluegreen-go/bluegreen/internal/process/stopphase"
 	"github.com/bluegreen-go/bluegreen/internal/registry/directory"
 	"github.com/bluegreen-go/bluegreen/internal/system/network"
@@ -62,16 +63,9 @@ func ListenAndServeAs(app App, server *http.Server, record registry.Record, opts
 	}
 	server.Handler = app.Tracer().Middleware(opts...)(server.Handler)
 	client.OnShutdown(phase, "http "+l.Addr().String(), server.Shutdown)
-	records, kind := directory.Of(app), directory.HTTP
-	if server.TLSConfig != nil {
-		kind = directory.HTTPS
+	if !mode.Of(client).IsLocal {
+		register(app, server, l.Addr().String(), record, peers)
 	}
-	app.OnNacos(func(nacos.Config) error {
-		if err := records.Register(kind, l.Addr().String(), record); err != nil {
-			return fmt.Errorf("bghttp: failed to register the server of %s: %w", client.Identity().Service, err)
-		}
-		return peers.watch(records, directory.Location{Namespace: record.Namespace, Group: record.Group, Name: records.Names(kind, record)[0]})
-	})
 	return app.Serve(func() (err error) {
 		if server.TLSConfig != nil {
 			err = server.ServeTLS(l, "", "")
@@ -82,5 +76,19 @@ func ListenAndServeAs(app App, server *http.Server, record registry.Record, opts
 			return nil
 		}
 		return err
+	})
+}
+
+// register lists a server in Nacos as soon as the address of Nacos is known. peers may be nil.
+func register(app App, server *http.Server, address string, record registry.Record, peers *peers) {
+	records, kind := directory.Of(app), directory.HTTP
+	if server.TLSConfig != nil {
+		kind = directory.HTTPS
+	}
+	app.OnNacos(func(nacos.Config) error {
+		if err := records.Register(kind, address, record); err != nil {
+			return fmt.Errorf("bghttp: failed to register the server of %s: %w", app.Tracer().Client().Identity().Service, err)
+		}
+		return peers.watch(records, directory.Location{Namespace: record.Namespace, Group: record.Group, Name: records.Names(kind, record)[0]})
 	})
 }

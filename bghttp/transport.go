@@ -9,6 +9,7 @@ import (
 
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
 
+	"github.com/bluegreen-go/bluegreen/internal/process/mode"
 	"github.com/bluegreen-go/bluegreen/internal/process/readiness"
 	"github.com/bluegreen-go/bluegreen/internal/registry/directory"
 	"github.com/bluegreen-go/bluegreen/registry/pick"
@@ -33,6 +34,7 @@ import (
 // is ignored: the instance has its own.
 //
 // The process watches the services from now on. A request waits until the address of Nacos is known.
+// A local App finds no instances: it gives a call to a service to base, with its URL and its decisions.
 func Transport(app App, base http.RoundTripper, services ...string) http.RoundTripper {
 	if base == nil {
 		base = http.DefaultTransport
@@ -43,6 +45,13 @@ func Transport(app App, base http.RoundTripper, services ...string) http.RoundTr
 		t.serviceNames = append(t.serviceNames, name)
 	}
 	if len(services) == 0 {
+		return t
+	}
+	if mode.Of(t.client).IsLocal {
+		for _, name := range t.serviceNames {
+			t.transportByService[name] = t.byDNSName
+		}
+		close(t.ready)
 		return t
 	}
 	records := directory.Of(app)

@@ -2,6 +2,7 @@ package rpc
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"sync"
 	"sync/atomic"
@@ -17,6 +18,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/internal/process/attach"
 	"github.com/bluegreen-go/bluegreen/internal/process/fatal"
+	"github.com/bluegreen-go/bluegreen/internal/process/mode"
 	"github.com/bluegreen-go/bluegreen/rpc/internal/settings"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 	"github.com/bluegreen-go/bluegreen/tracing"
@@ -42,6 +44,10 @@ func init() { attach.Register("dubbo-go", attachToHost) }
 // own configuration, at the moment when dubbo-go is about to connect to them.
 func attachToHost(host appHost) error {
 	in, err := newInstalled(host.Tracer(), config{})
+	if client := host.Tracer().Client(); errors.Is(err, ErrInstalled) && mode.Of(client).HasOwnSource {
+		client.Logger().Info("bluegreen: another App of this process has dubbo-go, so its calls do not follow the rules of this one")
+		return nil
+	}
 	if err != nil {
 		return err
 	}
@@ -83,7 +89,11 @@ func (f *registryInterceptor) Refer(url *common.URL) base.Invoker {
 		fatal.End(f.adapter.tracer.Client(), err)
 		return failingInvoker{base.NewBaseInvoker(url), err}
 	}
-	return f.Protocol.Refer(url)
+	invoker := f.Protocol.Refer(url)
+	if invoker != nil {
+		f.adapter.endWithTest(invoker.Destroy)
+	}
+	return invoker
 }
 
 // failingInvoker stands for a reference whose registry cannot be used. dubbo-go does not check for a nil invoker, so a

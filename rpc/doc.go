@@ -33,9 +33,11 @@
 //   - the name under which Nacos clients are pooled (TestDrainedProcessFromInstanceAPIRegistersDisabled,
 //     TestDrainedProcessFromConfigFileRegistersDisabled; [Installed.Verify] at run time).
 //
-// dubbo-go keeps its extensions in global maps. A process therefore calls Install only once, before
-// dubbo.NewInstance, NewServer or NewClient.
+// dubbo-go keeps its extensions in global maps. It therefore belongs to one App at a time, which must
+// start before dubbo.NewInstance, NewServer or NewClient. The log and `bluegreen lint` name a reference
+// from before that.
 package rpc
 
 // Files: interceptor.go finds the decisions of a call, router.go selects the instances, and filter.go sends the
-// decisions. provider.go and result.go count the result that the caller gets.
+// decisions. provider.go and result.go count the result that the caller gets. ownership.go and uninstall.go pass dubbo-go
+// from one App to the next.

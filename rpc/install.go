@@ -26,6 +26,7 @@ import (
 	"dubbo.apache.org/dubbo-go/v3/protocol/protocolwrapper"
 	_ "dubbo.apache.org/dubbo-go/v3/proxy/proxy_factory" // programs that import rpc may rely on its default factory
 
+	"github.com/bluegreen-go/bluegreen/internal/process/mode"
 	"github.com/bluegreen-go/bluegreen/internal/process/stopphase"
 	"github.com/bluegreen-go/bluegreen/internal/report/inventory"
 	"github.com/bluegreen-go/bluegreen/internal/report/wiretext"
@@ -47,9 +48,6 @@ const (
 	healthFilterName   = "bluegreenHealth"
 )
 
-// isInstalled ensures that a process installs the adapter only once.
-var isInstalled atomic.Bool
-
 // Installed is the installed adapter.
 type Installed struct {
 	tracer              *tracing.Tracer
@@ -62,12 +60,15 @@ type Installed struct {
 	metadataWriter        *workaround.MetadataWriter
 	registrations         registrationQueue
 
-	useRoutingShortcut bool // see EnvShortcut
+	useRoutingShortcut bool                // see EnvShortcut
+	isInTest           bool                // the stop leaves dubbo-go usable for the next test
+	earlyReferences    []private.Reference // those from before the adapter
 
 	mu                     sync.Mutex
 	namingClients          []*registry.Naming
 	controlledRegistries   []Registry // the registries of namingClients, in the same order
 	registrationBlockedErr error      // reason to refuse all registrations; nil: they are allowed
+	uninstallSteps         []func()
 
 	exportedServices atomic.Int32 // number of services that this process offers
 	hasBegunExport   atomic.Bool  // dubbo-go has begun to start a server for one of them
@@ -108,7 +109,8 @@ func WithRegistryOptions(opts ...registry.Option) Option {
 // the first registration already follows them.
 //
 // Shutdown of the SDK's client also stops dubbo-go. The program must call it, because dubbo-go's
-// own signal handler is off. A second call of Install returns [ErrInstalled].
+// own signal handler is off. Until then, a second call of Install returns [ErrInstalled]. For the
+// tracer of a local App, Install changes nothing.
 //
 // A service imports this package and calls bluegreen.Start instead, which finds the registries itself.
 // Call Install only if you need an [Option] or the returned [Installed]. Then pass
@@ -116,6 +118,9 @@ func WithRegistryOptions(opts ...registry.Option) Option {
 func Install(tracer *tracing.Tracer, registries []Registry, opts ...Option) (*Installed, error) {
 	if len(registries) == 0 {
 		return nil, errNoRegistry
+	}
+	if mode.Of(tracer.Client()).IsLocal {
+		return &Installed{tracer: tracer, routers: newRouterFactory(tracer)}, nil
 	}
 	cfg := config{}
 	for _, o := range opts {
@@ -135,18 +140,19 @@ func Install(tracer *tracing.Tracer, registries []Registry, opts ...Option) (*In
 	return in, nil
 }
 
-// newInstalled replaces dubbo-go's handling of shutdown. It returns [ErrInstalled] if the process
-// has called it before.
+// newInstalled replaces dubbo-go's handling of shutdown. It returns [ErrInstalled] while another
+// adapter runs.
 func newInstalled(tracer *tracing.Tracer, cfg config) (*Installed, error) {
 	useShortcut, err := isShortcutEnabled()
 	if err != nil {
 		return nil, err
 	}
-	if !isInstalled.CompareAndSwap(false, true) {
-		return nil, ErrInstalled
+	in := &Installed{tracer: tracer, routers: newRouterFactory(tracer), useRoutingShortcut: useShortcut, isInTest: areTestsRunning()}
+	if err := in.takeDubbo(); err != nil {
+		return nil, err
 	}
 	private.Library.IsKnownOrWarn(tracer.Client().Logger())
-	in := &Installed{tracer: tracer, routers: newRouterFactory(tracer), useRoutingShortcut: useShortcut}
+	in.earlyReferences = watchEarlyClients(tracer.Client())
 	// dubbo-go's signal handler calls os.Exit, so deferred functions of the program may not run. With
 	// registry-type "all", it removes only one of the two registrations.
 	graceful_shutdown.Init(append(cfg.shutdownOptions, graceful_shutdown.WithoutInternalSignal(), in.captureShutdownConfig)...)
@@ -321,6 +327,9 @@ func (in *Installed) checkApplicationName(application, service string) {
 const registrationDeadline = 10 * time.Second
 
 func (in *Installed) logIfRegistrationBypassed() {
+	if in.isInTest && in.isStopping.Load() {
+		return
+	}
 	if in.metadataWriter.IsWriting() {
 		time.AfterFunc(registrationDeadline, in.logIfRegistrationBypassed)
 		return

@@ -52,7 +52,12 @@ func (p listenerProtocol) Export(invoker base.Invoker) base.Exporter {
 		}
 		p.adapter.hasBegunExport.Store(true)
 	}
-	return p.Protocol.Export(invoker)
+	exporter := p.Protocol.Export(invoker)
+	// dubbo-go exports its metadata services only once in a process.
+	if name := interfaceOfService(invoker.GetURL()); exporter != nil && name != constant.MetadataServiceName && name != constant.MetadataServiceV2Name {
+		p.adapter.endWithTest(exporter.UnExport)
+	}
+	return exporter
 }
 
 func interfaceOfService(url *common.URL) string {

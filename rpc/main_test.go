@@ -12,13 +12,13 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 )
 
-// envExample makes the test binary run the package's example. The example needs a process of its own,
-// because it installs the adapter in dubbo-go's global maps, and dubbo-go leaves goroutines behind.
-const envExample = "BLUEGREEN_TEST_EXAMPLE"
+// envOwnProcess makes the test binary run the package's example, or one test. They need a process of their own,
+// because they install the adapter in dubbo-go's global maps, and dubbo-go leaves goroutines behind.
+const envOwnProcess = "BLUEGREEN_TEST_OWN_PROCESS"
 
 func TestMain(m *testing.M) {
 	dubbotest.Main()
-	if os.Getenv(envExample) != "" {
+	if os.Getenv(envOwnProcess) != "" {
 		os.Exit(m.Run())
 	}
 	_ = flag.Set("test.parallel", "3") // nodes wait for each other most of the time
@@ -36,7 +36,7 @@ func TestExamplePrintsItsOutput(t *testing.T) {
 	}
 	cmd := exec.CommandContext(t.Context(), exe, "-test.run=^Example$", "-test.v")
 	cmd.Dir = t.TempDir()
-	cmd.Env = append(os.Environ(), envExample+"=1", "XDG_CACHE_HOME="+cmd.Dir, "HOME="+cmd.Dir, "BLUE_GREEN_NACOS_TIMEOUT=2m")
+	cmd.Env = append(os.Environ(), envOwnProcess+"=1", "XDG_CACHE_HOME="+cmd.Dir, "HOME="+cmd.Dir, "BLUE_GREEN_NACOS_TIMEOUT=2m")
 	if out, err := cmd.CombinedOutput(); err != nil || !strings.Contains(string(out), "--- PASS: Example") {
 		t.Errorf("%v\n%s", err, out)
 	}

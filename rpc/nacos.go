@@ -15,7 +15,9 @@ import (
 	"dubbo.apache.org/dubbo-go/v3/common/constant"
 	dubbonacos "dubbo.apache.org/dubbo-go/v3/remoting/nacos"
 	gostnacos "github.com/dubbogo/gost/database/kv/nacos"
+	"github.com/nacos-group/nacos-sdk-go/v2/clients"
 	nacosconstant "github.com/nacos-group/nacos-sdk-go/v2/common/constant"
+	"github.com/nacos-group/nacos-sdk-go/v2/vo"
 
 	"github.com/bluegreen-go/bluegreen/internal/nacos/nacosprobe"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/nacostls"
@@ -76,8 +78,17 @@ func (r Registry) createPooledClient(in *Installed, opts []registry.Option) (*re
 	if err != nil {
 		return nil, err
 	}
-	naming.BreakDeadlocks(entry.Client())
-	inner := naming.ExposeRefusals(entry.Client())
+	plain := entry.Client()
+	own := plain
+	if in.isInTest { // the next test must not get the subscriptions and the lists of this one
+		if own, err = clients.NewNamingClient(vo.NacosClientParam{ClientConfig: &cfg, ServerConfigs: servers}); err != nil {
+			return nil, err
+		}
+		in.onUninstall(func() { naming.CloseExclusively(own.CloseClient) })
+	}
+	in.onUninstall(func() { entry.SetClient(plain) })
+	naming.BreakDeadlocks(own)
+	inner := naming.ExposeRefusals(own)
 	reader := registry.WithReader(func() (registry.Reader, error) {
 		c, err := naming.Open(servers, cfg)
 		if err == nil {

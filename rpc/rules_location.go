@@ -35,6 +35,9 @@ const (
 	warmUpLimit = time.Minute
 )
 
+// metadataReportProtocols are the kinds of dubbo-go's metadata reports.
+var metadataReportProtocols = []string{constant.NacosKey, constant.ZookeeperKey, constant.EtcdV3Key}
+
 // knownRegistry is a Nacos registry that may have the rules.
 type knownRegistry struct {
 	Registry
@@ -144,7 +147,7 @@ func (f *registryInterceptor) prepareSearch() {
 		f.hasExportedAll.Store(true)
 		return nil, false
 	}})
-	for _, protocol := range []string{constant.NacosKey, constant.ZookeeperKey, constant.EtcdV3Key} {
+	for _, protocol := range metadataReportProtocols {
 		if inner := extension.GetMetadataReportFactory(protocol); inner != nil {
 			extension.SetMetadataReportFactory(protocol, func() report.MetadataReportFactory {
 				f.noticeServer()
@@ -155,6 +158,27 @@ func (f *registryInterceptor) prepareSearch() {
 	checks := readiness.Of(f.adapter.tracer.Client())
 	checks.AddForStart(f.checkSearch)
 	checks.Add(f.checkProvider)
+	for _, r := range f.adapter.earlyReferences {
+		if r.RegistryURL.GetParam(constant.RegistryKey, "") == constant.NacosKey {
+			checks.AfterWarmUp(func() { time.AfterFunc(registrySearchLimit, func() { f.searchInEarlyReference(r.RegistryURL) }) })
+			break
+		}
+	}
+}
+
+// searchInEarlyReference looks for the rules in the registries of a reference from before the adapter, if dubbo-go has
+// shown no other registry. Without rules, the process could neither log nor report that reference.
+func (f *registryInterceptor) searchInEarlyReference(url *common.URL) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	in := f.adapter
+	if !f.host.NeedsNacos() || in.registrations.isAwaitingRules.Load() || f.hasServer.Load() || in.isStopping.Load() {
+		return
+	}
+	f.search.ofReference = registriesOfReference(url)
+	if err := f.chooseRules(false); err != nil {
+		in.tracer.Client().Logger().Error("bluegreen: cannot read the rules from the registry of a dubbo-go client that was created before bluegreen.Start", "error", err)
+	}
 }
 
 // noticeServer records that a server is starting, if Serve is among the callers. A server first connects to its metadata

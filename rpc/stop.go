@@ -77,7 +77,12 @@ func (in *Installed) failProbes(context.Context) error {
 // and callers learn from this that the process stops. If the removal failed, stop notifies the
 // connected callers directly. It does so only in this case: callers without the SDK then ignore the
 // address for 30 s, and miss a new process that registers there.
+//
+// In a test, stop only waits for the running calls. dubbo-go can shut down only once, and starts no server after that.
 func (in *Installed) stop(ctx context.Context) error {
+	if in.isInTest {
+		return (&workaround.Shutdown{RunningHandlers: &in.runningHandlers}).AwaitHandlers(ctx)
+	}
 	if in.shutdownConfig == nil {
 		return graceful_shutdown.Shutdown(ctx)
 	}

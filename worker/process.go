@@ -7,6 +7,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/bluegreen-go/bluegreen/internal/process/mode"
 	"github.com/bluegreen-go/bluegreen/internal/process/stopphase"
 	"github.com/bluegreen-go/bluegreen/internal/report/cutwork"
 	"github.com/bluegreen-go/bluegreen/internal/report/inventory"
@@ -38,6 +39,9 @@ func (r *runner) start(app App) error {
 	}
 	if lists, ok := app.(memberLists); ok { // tests bring their own
 		p.followMembers(r, lists)
+		return nil
+	}
+	if mode.Of(r.client).IsLocal { // the only process needs no member list
 		return nil
 	}
 	app.OnNacos(func(cfg nacos.Config) error {

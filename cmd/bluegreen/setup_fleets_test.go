@@ -179,6 +179,9 @@ var faultyFleets = map[string]faultyFleet{
 		f.report("order", census.Section, toJSON(f.t, census.Census{Work: []census.Work{{Kind: census.Dubbo, Name: "shop.Order", Method: "Place", Senders: []string{"10.0.0.9"}}}}))
 		f.expectExit("lane set feature order", exit.OK, "warning: lane feature: order has callers without the SDK (shop.Order.Place from 10.0.0.9)")
 	}},
+	"early-client": {plant: func(f *testFleet) {
+		f.report("gateway", inventory.EarlyClientsSection, `[{"interface": "shop.Order", "service": "order"}]`)
+	}},
 	"workarounds-off": {plant: func(f *testFleet) {
 		f.report("order", libversion.Section, toJSON(f.t, []libversion.Loss{{Module: "rpc"}}))
 	}},

@@ -19,6 +19,7 @@ import (
 	"go.opentelemetry.io/otel/metric"
 
 	"github.com/bluegreen-go/bluegreen/internal/process/meters"
+	"github.com/bluegreen-go/bluegreen/internal/process/mode"
 	"github.com/bluegreen-go/bluegreen/job"
 	jobnacos "github.com/bluegreen-go/bluegreen/job/nacos"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -39,7 +40,8 @@ type App interface {
 //
 // Add returns an error if an argument is invalid, or if AddShards has used the name. A second Add with
 // the same name logs a warning. The processes coordinate the job through Nacos, so the first run waits
-// until the address of Nacos is known. Add may be called concurrently.
+// until the address of Nacos is known. A local App runs the job itself, see bluegreen.WithLocal. Add may
+// be called concurrently.
 func Add(app App, name, schedule string, run func(ctx context.Context, fire time.Time) error, opts ...job.Option) error {
 	d := definition{name: name, schedule: job.Cron(schedule), shards: 1, opts: opts, toleratesDuplicate: true}
 	if run != nil {
@@ -82,18 +84,31 @@ func add(app App, d definition) error {
 	if err := reserveName(client, d); err != nil {
 		return err
 	}
+	switch m := mode.Of(client); {
+	case m.IsLocal:
+		return start(app, d, client.Shared(localCoordinatorKey{}, func() any { return new(job.Memory) }).(*job.Memory))
+	case m.HasOwnSource:
+		client.Logger().Warn("bluegreen: a job does not run, because an App with WithSource has no Nacos; add bluegreen.WithLocal", "job", d.name)
+	}
 	app.OnNacos(func(cfg nacos.Config) error {
 		shared, err := jobnacos.Shared(client, cfg)
 		if err != nil {
 			return err
 		}
-		j, err := job.New(app.Tracer(), d.name, d.schedule, d.shards, d.run, append([]job.Option{job.WithCoordinator(shared)}, d.opts...)...)
-		if err != nil {
-			return err
-		}
-		meters.Of(client).Add(func(m metric.Meter) (metric.Registration, error) { return job.RegisterMetrics(m, j) })
-		return nil
+		return start(app, d, shared)
 	})
+	return nil
+}
+
+type localCoordinatorKey struct{}
+
+// start creates a job, which runs until the process stops.
+func start(app App, d definition, coordinator job.Coordinator) error {
+	j, err := job.New(app.Tracer(), d.name, d.schedule, d.shards, d.run, append([]job.Option{job.WithCoordinator(coordinator)}, d.opts...)...)
+	if err != nil {
+		return err
+	}
+	meters.Of(app.Tracer().Client()).Add(func(m metric.Meter) (metric.Registration, error) { return job.RegisterMetrics(m, j) })
 	return nil
 }
 

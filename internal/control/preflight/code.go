@@ -7,6 +7,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/fleet"
 	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/process/libversion"
+	"github.com/bluegreen-go/bluegreen/internal/report/inventory"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -15,6 +16,8 @@ var (
 	textExternalConsumers = message.Declare("risk.external-consumers", "%s consumes messages without the SDK, as consumer group %s: its new code does so from its deployment on, without a ramp and also after an abort")
 	textExternalWork      = message.Declare("risk.external-work", "%s has no SDK: if it has consumers or timers, its new code runs them from its deployment on, and also after an abort")
 	remedyPauseByHook     = message.Declare("remedy.pause-by-hook", "let the service pause this work, as docs/java.md shows")
+	textEarlyClient       = message.Declare("risk.early-client", "%s has created its dubbo-go client of %s before bluegreen.Start, so its calls to %s ignore the colour, and one request can use both versions")
+	remedyStartFirst      = message.Declare("remedy.start-first", "create the client after bluegreen.Start, and not in init() or for a package variable")
 	remedyNameBrokers     = message.Declare("remedy.name-brokers", "with NAMESRV_ADDR, the preview names its consumers in RocketMQ")
 )
 
@@ -82,6 +85,22 @@ func findLostContexts(s *Snapshot) (all []Finding) {
 		}
 		text := fleet.MsgLostContext.New(service, strings.Join(s.LostContexts[service], ", "))
 		all = append(all, Finding{Subject: service, Text: text, Remedy: fleet.MsgPassContext.New()})
+	}
+	return all
+}
+
+// findEarlyClients finds the callers whose clients of a channel's service are older than the SDK. A caller may be outside
+// the channel.
+func findEarlyClients(s *Snapshot) (all []Finding) {
+	for i := range s.Reports {
+		caller := s.Reports[i].Identity.Service
+		sections, _ := sdk.ReadSections[[]inventory.EarlyClient](&s.Reports[i], inventory.EarlyClientsSection) // unreadable counts as absent
+		for _, early := range slices.Concat(sections...) {
+			hasCallee := func(c *Channel) bool { return slices.Contains(c.allServices(), early.Service) }
+			if !s.Reports[i].Leaving && slices.ContainsFunc(s.Channels, hasCallee) {
+				all = appendNew(all, Finding{Subject: caller, Text: textEarlyClient.New(caller, early.Interface, early.Service), Remedy: remedyStartFirst.New()})
+			}
+		}
 	}
 	return all
 }

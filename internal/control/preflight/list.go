@@ -275,6 +275,10 @@ var codeChecks = []Check{{
 	Fault: "A service makes calls without the context of a request.", Remedy: "Pass the context on, or begin background work with `Tracer.Start`.",
 	WhyNot: "It stops no step. The release stores it with its record, and `status` shows it.",
 }, {
+	Code: "early-client", Find: findEarlyClients, Effects: Effects{Lint: Refuse, Plan: Warn},
+	Fault: "A process has created a dubbo-go client of a channel's service before `bluegreen.Start`.", Remedy: "Create the client after `Start`, and not in `init()`.",
+	WhyNot: "It stops no step, because the release may bring the fix.",
+}, {
 	Code: "workarounds-off", Find: findDisabledWorkarounds, Effects: Effects{Lint: Warn},
 	Fault: "A service links a library version for which the SDK turns workarounds off.", Remedy: "Update the SDK, or link a [tested version](compatibility.md).",
 	WhyNot: onlyAdvice,

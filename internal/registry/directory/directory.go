@@ -9,6 +9,7 @@ import (
 	"sync"
 
 	"github.com/bluegreen-go/bluegreen/internal/nacos/libraryclient"
+	"github.com/bluegreen-go/bluegreen/internal/process/mode"
 	"github.com/bluegreen-go/bluegreen/internal/process/readiness"
 	"github.com/bluegreen-go/bluegreen/internal/wait/iolock"
 	"github.com/bluegreen-go/bluegreen/registry"
@@ -50,6 +51,9 @@ func Of(app App) *Directory {
 		return &Directory{client: client, stopped: make(chan struct{}), configured: make(chan struct{}), namings: map[string]*registry.Naming{}}
 	}).(*Directory)
 	d.startOnce.Do(func() {
+		if mode.Of(client).IsLocal {
+			return
+		}
 		client.OnShutdown(sdk.StopClients, "naming clients", d.close)
 		readiness.Of(client).AddForStart(d.checkAddress)
 		app.OnNacos(d.configure)

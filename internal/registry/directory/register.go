@@ -13,6 +13,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/internal/input/value"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
+	"github.com/bluegreen-go/bluegreen/internal/process/mode"
 	"github.com/bluegreen-go/bluegreen/internal/process/readiness"
 	"github.com/bluegreen-go/bluegreen/internal/registry/recordname"
 	"github.com/bluegreen-go/bluegreen/registry"
@@ -42,8 +43,11 @@ const (
 const connectTimeout = time.Minute
 
 // Register lists a server that listens on an address, until the process stops.
-// While Nacos is unreachable, Register succeeds and registers later.
+// While Nacos is unreachable, Register succeeds and registers later. It does nothing in a local App.
 func (d *Directory) Register(kind Kind, listener string, r registry.Record) error {
+	if mode.Of(d.client).IsLocal {
+		return nil
+	}
 	instance, err := d.instanceOf(kind, listener, &r)
 	if err != nil {
 		return err

@@ -2,19 +2,26 @@ package directory
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"sync"
 
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
 	"github.com/nacos-group/nacos-sdk-go/v2/vo"
 
+	"github.com/bluegreen-go/bluegreen/internal/process/mode"
 	"github.com/bluegreen-go/bluegreen/registry"
 )
 
+var errLocal = errors.New("a local App has no Nacos to find it in; give the client a fixed address, such as localhost:9000")
+
 // Subscribe calls deliver with the instances of a record, one list at a time, until the process stops. It
 // blocks until the address of Nacos is known. With BLUE_GREEN_REGISTRY_COPY=true, the lists include the processes
-// with the SDK that register only in the default location.
+// with the SDK that register only in the default location. A local App gets an error.
 func (d *Directory) Subscribe(at Location, deliver func([]model.Instance)) error {
+	if mode.Of(d.client).IsLocal {
+		return errLocal
+	}
 	if err := d.awaitConfig(context.Background()); err != nil {
 		return err
 	}

@@ -53,3 +53,32 @@ func Unresolved(hasProvider map[Reference]bool) any {
 
 // ListenErrorSection is the name of the section with the reason why a server of the process does not listen.
 const ListenErrorSection = "listen error"
+
+// EarlyClientsSection is the name of the section that lists each [EarlyClient].
+const EarlyClientsSection = "early clients"
+
+// EarlyClient is a reference of dubbo-go from before bluegreen.Start, with a service that provides its interface.
+type EarlyClient struct {
+	Interface string `json:"interface"`
+	Service   string `json:"service"`
+}
+
+// EarlyClients returns the value of an [EarlyClientsSection]. It has the first client of each service, as far as they
+// fit into a section.
+func EarlyClients(all []EarlyClient) any {
+	var listed []EarlyClient
+	size := len("[]")
+	for _, c := range all {
+		if slices.ContainsFunc(listed, func(other EarlyClient) bool { return other.Service == c.Service }) {
+			continue
+		}
+		if size += len(`{"interface":"","service":""},`) + len(c.Interface) + len(c.Service); size > maxBytes {
+			break
+		}
+		listed = append(listed, c)
+	}
+	if len(listed) == 0 {
+		return nil
+	}
+	return listed
+}

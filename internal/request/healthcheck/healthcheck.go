@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/bluegreen-go/bluegreen/internal/input/value"
+	"github.com/bluegreen-go/bluegreen/internal/process/mode"
 )
 
 // Env is the environment variable with the health checks of a service, in addition to the usual ones.
@@ -51,6 +52,14 @@ var routePattern = regexp.MustCompile(`^(?:([A-Z]+) +)?(/[^\s?*;，]*)$`)
 
 // FromEnv reads [Env]. It returns the valid items even with an error.
 func FromEnv() (List, error) { return parse(value.Getenv(Env)) }
+
+// Of is like [FromEnv], but returns an empty list for an App that ignores the environment.
+func Of(client mode.Client) (List, error) {
+	if mode.Of(client).IgnoresEnvironment {
+		return List{}, nil
+	}
+	return FromEnv()
+}
 
 func parse(text string) (l List, err error) {
 	for item := range strings.SplitSeq(text, ",") {

@@ -62,6 +62,10 @@ var (
 		situation: "SIGTERM with `internal-signal: false`",
 		reference: plain, allows: outcome{providerStop: exits, callerStop: exits, callAtStop: succeeds},
 	}
+	stopsLocalAtOnce = &reason{
+		situation: "SIGTERM for a dubbo-go provider with `BLUE_GREEN_LOCAL`",
+		reference: plain, allows: outcome{callAtStop: fails},
+	}
 	failsToDeregister = &reason{
 		situation: "Nacos is down at the stop of a provider",
 		reference: plain, allows: outcome{providerStop: "exit status 1"},
@@ -81,6 +85,17 @@ var (
 	searchesAfterWarmUp = &reason{
 		situation: "a provider refers to another namespace, and then warms up for more than 3 s",
 		reference: released, allows: outcome{providerRules: "nacos/public"},
+	}
+	runsLocally = &reason{
+		situation: "`BLUE_GREEN_LOCAL` is true",
+		reference: released, allows: outcome{
+			providerStart: runs, providerReadiness: ready, providerRules: nowhere, callerStart: runs, callerReadiness: ready, callerRules: nowhere,
+			firstCall: succeeds, callAtStop: fails,
+		},
+	}
+	findsRulesByEarlyClient = &reason{
+		situation: "all dubbo-go clients of a caller are older than `bluegreen.Start`, and no variable names Nacos",
+		reference: released, allows: outcome{callerRules: "nacos/public", callerReadiness: ready},
 	}
 	outlastsRefusal = &reason{
 		situation: "a process becomes ready in an outage, and Nacos returns without its users",

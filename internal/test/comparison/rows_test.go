@@ -16,6 +16,7 @@ const (
 
 	noColour      = "BLUE_GREEN_COLOR="
 	nacosAddress  = "BLUE_GREEN_NACOS_ADDR=<nacos>"
+	local         = "BLUE_GREEN_LOCAL=true"
 	shortDeadline = "-deadline=2500ms" // shorter than the SDK's wait for its rules
 )
 
@@ -126,6 +127,10 @@ var rulesRows = []row{
 	{name: "direct URL next to a registry", caller: directURL, lacksRules: true},
 	{name: "no reference", caller: "consumer: null", refers: " ", lacksRules: true},
 	{name: "direct URL and an address of the rules", caller: directURL, flags: []string{shortDeadline}, env: []string{nacosAddress}},
+	{name: "local", env: []string{local, noColour}, lacksRules: true, reasons: []*reason{stopsLocalAtOnce, runsLocally}},
+	{name: "local switched off", env: []string{"BLUE_GREEN_LOCAL=false"}},
+	{name: "client before Start", flags: []string{"-early"}, reasons: []*reason{findsRulesByEarlyClient}},
+	{name: "client before Start and an address of the rules", flags: []string{"-early"}, env: []string{nacosAddress}},
 	{name: "no channel", lacksChannel: true},
 	{name: "no channel by application", registry: byApplication, lacksChannel: true},
 	{name: "no channel and no colour", lacksChannel: true, env: []string{noColour}},
@@ -163,6 +168,10 @@ var otherProtocolRows = func() (rows []row) {
 				cause: "BLUE_GREEN_NACOS_ADDR", reasons: []*reason{needsNacosSettings, isUnreadyWithoutNacos},
 			},
 			{name: "with ten busy jobs at the stop", env: withNacos, flags: discovers, jobs: 10, reasons: []*reason{stopsTogether}},
+			{
+				name: "local", env: []string{local, noColour}, providerFlags: discovers, registers: noRegistration, lacksRules: true,
+				reasons: []*reason{runsLocally},
+			},
 			{name: "through Nacos", env: withNacos, flags: discovers},
 			{name: "through Nacos without a channel", env: withNacos, flags: discovers, lacksChannel: true},
 			{name: "to a fixed address", env: withNacos, flags: []string{shortDeadline}, registers: noRegistration},

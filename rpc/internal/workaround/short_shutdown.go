@@ -63,7 +63,7 @@ func (s *Shutdown) Run(ctx context.Context) error {
 	set := s.Settings
 	s.serveLastCalls(ctx)
 	set.RejectRequest.Store(true)
-	err := s.awaitHandlers(ctx)
+	err := s.AwaitHandlers(ctx)
 	if s.HasBackgroundWork != nil {
 		s.await(ctx, timeLeftMinusReserve(ctx, dubboShutdownReserve), func() bool { return !s.HasBackgroundWork() })
 	}
@@ -121,9 +121,9 @@ const (
 	responseFlushDelay = 200 * time.Millisecond
 )
 
-// awaitHandlers waits for the running handlers. If time runs out, the error contains the number of calls
+// AwaitHandlers waits for the running handlers. If time runs out, the error contains the number of calls
 // that still run.
-func (s *Shutdown) awaitHandlers(ctx context.Context) error {
+func (s *Shutdown) AwaitHandlers(ctx context.Context) error {
 	if s.RunningHandlers.Load() == 0 {
 		return nil
 	}

@@ -17,7 +17,7 @@ import (
 
 // process has the lines that the manual adds to a service.
 type process struct {
-	app       *bluegreen.App // nil with -install
+	app       *bluegreen.App // nil with -install, and in a caller with -early
 	awaitStop func() error
 }
 
@@ -25,8 +25,20 @@ func start() (*process, error) {
 	if *install {
 		return &process{}, nil
 	}
+	if *early && *refers != "" {
+		return &process{awaitStop: startLate}, nil
+	}
 	app, err := bluegreen.Start(*name)
 	return &process{app: app, awaitStop: func() error { return app.Serve(nil) }}, err
+}
+
+// startLate starts the SDK when the references exist.
+func startLate() error {
+	app, err := bluegreen.Start(*name)
+	if err != nil {
+		return err
+	}
+	return app.Serve(nil)
 }
 
 func (p *process) addJob(name string, f func(context.Context) error) (run func()) {

@@ -9,6 +9,8 @@ import (
 	"os"
 	"time"
 
+	"dubbo.apache.org/dubbo-go/v3/common/extension"
+
 	"github.com/bluegreen-go/bluegreen/rpc"
 	"github.com/bluegreen-go/bluegreen/rpc/dubboyaml"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -23,6 +25,10 @@ const stopLimit = 25 * time.Second
 // prepareDubbo starts the SDK in the second way, unless bluegreen.Start has run.
 func (p *process) prepareDubbo() error {
 	if p.app != nil {
+		return nil
+	}
+	if *early { // dubbo-go keeps its own stop, which needs the workaround of the plain program
+		extension.AddCustomShutdownCallback(func() { os.Exit(0) })
 		return nil
 	}
 	cfg, err := nacos.ConfigFromEnv(nacos.Config{})
