@@ -72,7 +72,7 @@ func TestApply(t *testing.T) {
 		d.mustRun("resume checkout")
 		d.mustRun("abort checkout --note slow")
 		d.awaitStatus("r1 is aborted")
-		d.expectExit("status checkout", exit.NeedsOperator, "because slow", "retry, give-up")
+		d.expectExit("status checkout", exit.NeedsOperator, "because slow", "next: bluegreen rollback", "to release a fix")
 		d.mustRun("retry checkout")
 		d.awaitStatus("r1 is waiting")
 		d.mustRun("promote checkout")

@@ -192,7 +192,7 @@ func (e *testPanel) releaseRecord() *record.Record {
 // expectedButtons returns the inputs that an operator may currently give to the release, as names
 // of buttons.
 func expectedButtons(rec *record.Record) (all []string) {
-	for _, in := range rec.Legal() {
+	for _, in := range record.Offered(rec.Legal()) {
 		all = append(all, "say-"+string(in))
 	}
 	slices.Sort(all)

@@ -64,9 +64,9 @@ func TestReleaseWithMouseOnly(t *testing.T) {
 	}
 }
 
-// TestAbortAndGiveUpNeedConfirmation checks that an abort needs one click on its confirmation page,
-// and that giving up the release needs the name of the channel.
-func TestAbortAndGiveUpNeedConfirmation(t *testing.T) {
+// TestAbortAndRollbackNeedConfirmation checks that an abort needs one click on its confirmation page,
+// and that a rollback needs the name of the channel.
+func TestAbortAndRollbackNeedConfirmation(t *testing.T) {
 	e := newTestPanel(t)
 	e.startRelease(manualPlan)
 	p := e.openPage("/channels/checkout")
@@ -78,14 +78,14 @@ func TestAbortAndGiveUpNeedConfirmation(t *testing.T) {
 	if got, want := p.buttonIDs(), expectedButtons(e.releaseRecord()); !slices.Equal(got, want) {
 		t.Errorf("buttons %q, legal %q", got, want)
 	}
-	p.click("say-give-up")
+	p.click("say-rollback")
 	p.fillField("confirm", "chekcout")
 	p.fillField("why", "no fix")
 	p.allowError("status of 422")
 	p.click("go")
 	p.awaitExpression("the page says that it was another word", `document.getElementById("wrong")`)
 	if rec := e.releaseRecord(); rec.State.Status != record.Aborted {
-		t.Errorf("given up without its confirmation: %s", rec.State.Status)
+		t.Errorf("rolled back without its confirmation: %s", rec.State.Status)
 	}
 	p.fillField("confirm", "checkout")
 	p.click("go")

@@ -169,7 +169,7 @@ func (p *pass) describeDecision(ctx context.Context) {
 	actions := func(more ...string) string {
 		next := timeline.Of(p.state.Record, timeline.Input{}).Next
 		var others []string
-		for _, in := range p.session.Runner.Possible(ctx, p.state.Record) {
+		for _, in := range record.Offered(p.session.Runner.Possible(ctx, p.state.Record)) {
 			if string(in) != next.Command {
 				others = append(others, string(in))
 			}

@@ -1,6 +1,10 @@
 package fleet
 
-import "github.com/bluegreen-go/bluegreen/internal/message"
+import (
+	"fmt"
+
+	"github.com/bluegreen-go/bluegreen/internal/message"
+)
 
 var (
 	textSubjectAndDetail = message.Declare("blocker.about", "%s %s")
@@ -16,6 +20,37 @@ func Describe(b Blocker) message.Message {
 		return message.Text(head)
 	}
 	return textSubjectAndDetail.New(head, detail)
+}
+
+// DescribeBriefly is like [Describe], but leaves out what an operator does not need: the revision of a process, and
+// its boot ID unless the remedy has that as an argument.
+func DescribeBriefly(b Blocker) message.Message {
+	if b.Kind == KindMissing || b.Service == "" {
+		return Describe(b)
+	}
+	head := b.Service + "/" + b.Color.String()
+	if b.Boot != "" {
+		head += fmt.Sprintf(" %s:%d", b.Host, b.PID)
+	}
+	switch {
+	case b.Detail.IsZero(), b.Detail.Code() == msgAtRevision.Code:
+		return message.Text(head + " " + string(b.Kind))
+	case b.Kind == KindDown: // the detail continues the sentence
+		return textSubjectAndDetail.New(head, b.Detail)
+	}
+	return textSubjectAndDetail.New(head+" "+string(b.Kind), b.Detail)
+}
+
+// SummarizeBriefly is like [Summarize], with the texts of [DescribeBriefly].
+func SummarizeBriefly(blockers []Blocker) string {
+	var parts []message.Message
+	for _, b := range blockers[:min(len(blockers), maxBlockersInSummary)] {
+		parts = append(parts, DescribeBriefly(b))
+	}
+	if more := len(blockers) - len(parts); more > 0 {
+		parts = append(parts, textMoreBlockers.New(more))
+	}
+	return message.Join(parts...).String()
 }
 
 // DescribeEach returns the texts of the first blockers, and then the number of the others.

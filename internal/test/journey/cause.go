@@ -17,7 +17,8 @@ func (j *Journey) expectCauseInLog() {
 	j.t.Helper()
 	const errorText = "this version is broken"
 	service := j.chain[len(j.chain)-1].Name
-	status, _ := j.command(j.t.Context(), "bluegreen", "status", channel).Output() // the exit code repeats the status
+	status, _ := j.command(j.t.Context(), "bluegreen", "status", channel, "-v").Output() // the exit code repeats the status
+	brief, _ := j.command(j.t.Context(), "bluegreen", "status", channel).Output()
 	report, err := j.command(j.t.Context(), "bluegreen", "report", channel).Output()
 	j.must(err)
 	examples := examplePattern.FindAllStringSubmatch(string(status), -1)
@@ -31,13 +32,16 @@ func (j *Journey) expectCauseInLog() {
 		if !strings.Contains(string(report), id) || !j.hasLogLine("*"+example[1]+"@blue", id, errorText) {
 			j.t.Errorf("%s: want the ID in the report, and with the error in the log of the process", example[0])
 		}
-		j.await("apply prints the example", func() error {
-			if !j.hasLogLine("apply", example[0]) {
-				return fmt.Errorf("its output lacks %s", id)
-			}
-			return nil
-		})
 	}
+	if strings.Count(string(brief), "\n") != 5 || !strings.Contains(string(brief), examples[0][0]) {
+		j.t.Errorf("got the status\n%swant five lines with the first example", brief)
+	}
+	j.await("apply prints the first example", func() error {
+		if !j.hasLogLine("apply", "cause: ", examples[0][0]) {
+			return fmt.Errorf("its output lacks %s", examples[0][2])
+		}
+		return nil
+	})
 }
 
 // hasLogLine reports whether one line has all texts, in a log whose name matches the pattern.

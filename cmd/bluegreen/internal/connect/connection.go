@@ -4,6 +4,7 @@ package connect
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"log/slog"
 	"os"
 	"time"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/exit"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/jobstatus"
+	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/printer"
 	"github.com/bluegreen-go/bluegreen/internal/control/status"
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
 	jobnacos "github.com/bluegreen-go/bluegreen/job/nacos"
@@ -93,7 +95,7 @@ func AddJobGroupFlag(cmd *cobra.Command, group *string) *cobra.Command {
 }
 
 func newErrorLogger() *slog.Logger {
-	return slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelError}))
+	return printer.SentenceLogger(slog.LevelError, func(_ time.Time, text string) { fmt.Fprintln(os.Stderr, text) })
 }
 
 // CheckWritable returns an error if a backend or a job coordinator can tell that Nacos answers but cannot write.

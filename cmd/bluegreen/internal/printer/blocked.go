@@ -12,8 +12,12 @@ import (
 )
 
 // WriteBlocked writes what the runner waits for. A wait that has lasted for some time also gets its remedies.
-func WriteBlocked(out io.Writer, channel string, b timeline.Blocked) {
-	for _, line := range b.Lines() {
+func WriteBlocked(out io.Writer, channel string, b timeline.Blocked, isVerbose bool) {
+	lines := b.BriefLines()
+	if isVerbose {
+		lines = b.Lines()
+	}
+	for _, line := range lines {
 		WriteFact(out, "waits for", line)
 	}
 	if time.Since(b.Since) < explanationDelay {

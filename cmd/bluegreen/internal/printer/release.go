@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/control/fleet"
 	"github.com/bluegreen-go/bluegreen/internal/control/plan"
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/control/status"
@@ -32,10 +33,61 @@ func WriteFact(out io.Writer, label, text string) {
 }
 
 // WriteSummary writes the state of a release, then its trouble, then what it does, and last what an operator can do.
-// Unless isVerbose is set, many services without trouble share one line.
+// Unless isVerbose is set, long lists are cut, and an aborted release takes five lines.
 func WriteSummary(out io.Writer, b *status.Board, isVerbose bool) {
 	rec := b.Release
 	t := b.Timeline
+	if rec.State.Status == record.Aborted && !isVerbose {
+		writeAborted(out, b)
+		return
+	}
+	fmt.Fprintln(out, formatState(b))
+	if !t.Reason.IsZero() {
+		fmt.Fprintf(out, "because %s\n", LocalTimes(t.Reason.String()))
+	}
+	WriteCause(out, rec)
+	WriteSuspicion(out, t)
+	writeProblems(out, b, isVerbose)
+	WriteFact(out, "users", t.Users.Text.String())
+	WriteFact(out, "health", t.Verdict.String())
+	writeAtMost(out, maxListLines, isVerbose, func(out io.Writer) {
+		if t.Health != nil {
+			WriteFurtherFindings(out, t.Health)
+		}
+	})
+	writeAtMost(out, maxListLines, isVerbose, func(out io.Writer) {
+		for _, gap := range rec.Facts.Gaps {
+			WriteFact(out, "not controlled", gap.Text.String())
+		}
+	})
+	for _, o := range rec.Overrides {
+		fmt.Fprintln(out, o)
+	}
+	if position := t.Position(); position != "" {
+		fmt.Fprintln(out, position)
+	}
+	WriteFact(out, "until", FormatUntil(t))
+	WriteBlocked(out, rec.Channel, t.Blocked, isVerbose)
+	WriteFact(out, "traffic", t.Traffic.String())
+	WriteFact(out, "time left", FormatTimeLeft(t))
+	services := t.Services
+	services.Advice = message.Message{} // it must follow also a table that is cut
+	writeAtMost(out, maxServiceLines, isVerbose, func(out io.Writer) {
+		if isVerbose || rec.State.Over() {
+			WriteServices(out, services)
+		} else {
+			writeServicesBriefly(out, services)
+		}
+	})
+	WriteFact(out, "hint", t.Services.Advice.String())
+	if !t.LastChance.IsZero() {
+		fmt.Fprintln(out, t.LastChance)
+	}
+	writeNext(out, rec.Channel, t)
+}
+
+func formatState(b *status.Board) string {
+	rec := b.Release
 	when := LocalTimes(message.Stamp(rec.Since))
 	if rec.State.Status == record.Completed {
 		when += formatSeconds(", after ", rec.Since.Sub(rec.Summary().Began))
@@ -44,54 +96,51 @@ func WriteSummary(out io.Writer, b *status.Board, isVerbose bool) {
 	if rec.State.Status == record.Failed {
 		verb = "has"
 	}
-	fmt.Fprintf(out, "%s: release %s %s %s (%s)\n", rec.Channel, rec.Release(), verb, t.State, when)
-	writeTrouble(out, b)
-	WriteFact(out, "users", t.Users.Text.String())
-	WriteFact(out, "health", t.Verdict.String())
-	if t.Health != nil {
-		WriteFurtherFindings(out, t.Health)
-	}
-	for _, gap := range rec.Facts.Gaps {
-		WriteFact(out, "not controlled", gap.Text.String())
-	}
-	for _, o := range rec.Overrides {
-		fmt.Fprintln(out, o)
-	}
-	if position := t.Position(); position != "" {
-		fmt.Fprintln(out, position)
-	}
-	WriteFact(out, "until", FormatUntil(t))
-	WriteBlocked(out, rec.Channel, t.Blocked)
-	WriteFact(out, "traffic", t.Traffic.String())
-	WriteFact(out, "time left", FormatTimeLeft(t))
-	if isVerbose || rec.State.Over() {
-		WriteServices(out, t.Services)
-	} else {
-		writeServicesBriefly(out, t.Services)
-	}
-	if !t.LastChance.IsZero() {
-		fmt.Fprintln(out, t.LastChance)
-	}
-	writeNext(out, rec.Channel, t)
-	WriteFixHint(out, rec)
+	return fmt.Sprintf("%s: release %s %s %s (%s)", rec.Channel, rec.Release(), verb, b.Timeline.State, when)
 }
 
-// writeTrouble writes why a release has stopped, what the gate suspects, and all problems and warnings.
-func writeTrouble(out io.Writer, b *status.Board) {
-	rec := b.Release
-	t := b.Timeline
+// writeAborted writes what has happened, what it has cost, the cause, where the traffic is, and what to do. Only a
+// problem that the abort has not ended adds lines.
+func writeAborted(out io.Writer, b *status.Board) {
+	rec, t := b.Release, b.Timeline
+	state := formatState(b)
 	if !t.Reason.IsZero() {
-		fmt.Fprintf(out, "because %s\n", LocalTimes(t.Reason.String()))
+		state += ", because " + LocalTimes(status.OneLine(t.Reason.String()))
 	}
-	WriteCause(out, rec)
-	WriteSuspicion(out, t)
-	if t.Next.Command == "" || rec.ParsedPlan().Deploy.Controller != nil { // otherwise the next action covers it
+	fmt.Fprintln(out, state)
+	cost := t.Cost
+	if cost.IsZero() || t.Users.Suffer() {
+		cost = t.Users.Text
+	}
+	WriteFact(out, "users", cost.String())
+	if c := rec.Facts.Cause; c != nil {
+		text := rec.CauseText().String()
+		if len(c.Examples) > 0 {
+			text += "; example: " + c.Examples[0].String()
+		}
+		WriteFact(out, "cause", text)
+	}
+	WriteFact(out, "traffic", t.Traffic.String())
+	writeProblems(out, b, false)
+	writeNext(out, rec.Channel, t)
+}
+
+// writeProblems writes what an operator must know apart from the verdict.
+func writeProblems(out io.Writer, b *status.Board, isVerbose bool) {
+	rec := b.Release
+	if b.Timeline.Next.Command == "" || rec.ParsedPlan().Deploy.Controller != nil { // otherwise the next action covers it
 		WriteFact(out, "problem", b.Unattended.String())
 	}
 	if b.Status != nil {
-		for _, f := range b.Faults {
-			WriteFact(out, "problem", f.String())
+		describe := fleet.DescribeBriefly
+		if isVerbose {
+			describe = fleet.Describe
 		}
+		writeAtMost(out, maxListLines, isVerbose, func(out io.Writer) {
+			for _, f := range b.Faults {
+				WriteFact(out, "problem", describe(f).String())
+			}
+		})
 	}
 	WriteFact(out, "warning", rec.RemainingWorkText())
 	WriteFact(out, "dead letters", rec.DeadLetterText())
@@ -104,13 +153,6 @@ func WriteSuspicion(out io.Writer, t *timeline.Timeline) {
 		for _, e := range c.Examples {
 			WriteFact(out, "example", e.String())
 		}
-	}
-}
-
-// WriteFixHint writes how to release a fix after an abort. The controller needs no command for that.
-func WriteFixHint(out io.Writer, rec *record.Record) {
-	if rec.State.Status == record.Aborted && rec.ParsedPlan().Deploy.Controller == nil {
-		WriteFact(out, "to release a fix", "bluegreen apply --replace FILE")
 	}
 }
 
@@ -134,7 +176,7 @@ func WriteFurtherFindings(out io.Writer, h *verdict.Health) {
 // WritePresent writes what the present step waits for, the traffic, how users fare and the time left.
 func WritePresent(out io.Writer, channel string, t *timeline.Timeline) {
 	WriteFact(out, "until", FormatUntil(t))
-	WriteBlocked(out, channel, t.Blocked)
+	WriteBlocked(out, channel, t.Blocked, false)
 	WriteFact(out, "traffic", t.Traffic.String())
 	WriteFact(out, "users", t.Users.Text.String())
 	WriteFact(out, "health", t.Verdict.String())
@@ -171,11 +213,12 @@ func FormatTimeLeft(t *timeline.Timeline) string {
 // writeNext writes the next action, and then the other commands.
 func writeNext(out io.Writer, channel string, t *timeline.Timeline) {
 	label := "possible commands"
-	if t.Next.Command != "" {
-		WriteFact(out, "next", t.Next.Text(channel))
+	next, others := t.Advice(channel)
+	if next != "" {
+		WriteFact(out, "next", next)
 		label = "other commands"
 	}
-	WriteFact(out, label, strings.Join(t.Others, ", "))
+	WriteFact(out, label, strings.Join(others, ", "))
 }
 
 var progressMarks = map[timeline.Progress]string{timeline.Past: "✓", timeline.Present: "▶", timeline.Coming: " ", timeline.Skipped: "-"}

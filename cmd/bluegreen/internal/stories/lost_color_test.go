@@ -54,7 +54,7 @@ func TestAbortReturnsToOldCodeThatNacosHasLost(t *testing.T) {
 	if late := r.LastNewCall - r.Moments["aborting"]; late > 3*time.Second {
 		t.Errorf("the new code got a call %v after the abort, want none after 3 s", late)
 	}
-	for _, source := range []string{`status/\d+: problem`, `get/\d+: `, `msg="release: the next step waits`} {
+	for _, source := range []string{`status/\d+: problem`, `get/\d+: `, `runner  warning: the next step waits`} {
 		if !regexp.MustCompile(source + `.*stock/green unlisted.*` + stillReached).MatchString(r.Journal) {
 			t.Errorf("no line with %q says %q", source, stillReached)
 		}

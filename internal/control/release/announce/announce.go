@@ -321,11 +321,11 @@ func addTimeline(m *notify.Message, rec *record.Record, c record.Change, t *time
 func advise(rec *record.Record, t *timeline.Timeline) (text, commands string) {
 	switch abort := string(record.Abort); {
 	case t.Next.Command != "":
-		text = t.Next.Text(rec.Channel)
-		if len(t.Others) > 0 {
-			text += "; other commands: " + strings.Join(t.Others, ", ")
+		text, others := t.Advice(rec.Channel)
+		if len(others) > 0 {
+			text += "; other commands: " + strings.Join(others, ", ")
 		}
-		return text, strings.Join(append([]string{t.Next.Command}, t.Others...), " ")
+		return text, strings.Join(append([]string{t.Next.Command}, others...), " ")
 	case rec.IsLastChanceToAbort() && !rec.Step().Manual && slices.Contains(t.Others, abort):
 		return fmt.Sprintf("if the new code is bad, run \"bluegreen %s %s\" now", abort, rec.Channel), abort
 	case len(rec.Log) > 0 && record.IsBlockedAbort(rec.Log[len(rec.Log)-1]):

@@ -38,7 +38,7 @@ func (n *Notifier) Faults(rec *record.Record, faults []fleet.Blocker) {
 		}
 	}
 	if len(fresh) > 0 && rec.State.Status != record.Holding { // a hold fails, and that message names the faults
-		n.notifyProblem(rec, "the way back to the old code has a problem: "+fleet.Summarize(fresh), "start these processes with the expected version and configuration")
+		n.notifyProblem(rec, "the way back to the old code has a problem: "+fleet.SummarizeBriefly(fresh), "start these processes with the expected version and configuration")
 	}
 }
 

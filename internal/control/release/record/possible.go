@@ -176,3 +176,9 @@ func (r *Record) RecordUntouchedColor(st *store.Status) {
 
 // Legal returns the result of [Possible] without regard to the rules and the processes.
 func (r *Record) Legal() []Input { return Possible(r, nil) }
+
+// Offered returns those of the possible inputs that displays offer. A rollback does all that [GiveUp] does, and needs
+// no runner.
+func Offered(possible []Input) []Input {
+	return slices.DeleteFunc(slices.Clone(possible), func(in Input) bool { return in == GiveUp })
+}

@@ -38,7 +38,12 @@ func (g PendingGate) String() string {
 }
 
 // Lines returns one line of text for each reason.
-func (b Blocked) Lines() (lines []string) {
+func (b Blocked) Lines() []string { return b.describe(fleet.Describe) }
+
+// BriefLines is like [Blocked.Lines], with the texts of [fleet.DescribeBriefly].
+func (b Blocked) BriefLines() []string { return b.describe(fleet.DescribeBriefly) }
+
+func (b Blocked) describe(process func(fleet.Blocker) message.Message) (lines []string) {
 	if !b.Platform.IsZero() {
 		lines = append(lines, b.Platform.String())
 	}
@@ -46,7 +51,7 @@ func (b Blocked) Lines() (lines []string) {
 		lines = append(lines, g.String())
 	}
 	for _, p := range b.Processes {
-		lines = append(lines, p.String())
+		lines = append(lines, process(p).String())
 	}
 	if b.Omitted > 0 {
 		lines = append(lines, fmt.Sprintf("%d more blockers", b.Omitted))

@@ -169,3 +169,12 @@ func describeLastChance(p *plan.Plan, awaitsPromote bool) message.Message {
 	}
 	return lastChanceUnasked.New()
 }
+
+// Advice returns the next action as a text, and the further commands that a text offers. An abort has two ways on: the
+// next action, and a fix.
+func (t *Timeline) Advice(channel string) (text string, others []string) {
+	if text = t.Next.Text(channel); t.offersFix && text != "" {
+		return text + "; to release a fix: bluegreen apply --replace FILE", nil
+	}
+	return text, t.Others
+}

@@ -90,6 +90,8 @@ type Timeline struct {
 	LastChance message.Message
 	// Events has the history, oldest first.
 	Events []Event
+
+	offersFix bool
 }
 
 // Present returns the step that is in progress or has stopped, and false if there is none.

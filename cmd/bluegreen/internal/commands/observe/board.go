@@ -89,7 +89,7 @@ func writeManualRelease(out io.Writer, b *status.Board) {
 		printer.WriteFurtherFindings(out, b.Health)
 	}
 	fmt.Fprintln(out, "A manual release is in progress")
-	printer.WriteFact(out, "possible commands", printer.FormatCommandList(b.Legal()))
+	printer.WriteFact(out, "possible commands", printer.FormatCommandList(record.Offered(b.Legal())))
 }
 
 func writeRelease(out io.Writer, b *status.Board, isVerbose bool) {

@@ -43,7 +43,7 @@ func newApplyCommand(g *session.Globals) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "apply FILE", Short: "Run a release by its plan",
 		Long: `This command stores the release in Nacos and runs it. Where the plan waits for a person, run
-"bluegreen promote CHANNEL" in another terminal. The commands pause, abort, retry and give-up
+"bluegreen promote CHANNEL" in another terminal. The commands pause, abort, retry and rollback
 work the same way.
 
 --set gives a service its version, so the file needs neither release nor deploy.versions. The name

@@ -78,6 +78,13 @@ func (l *eventLog) logGate(r gates.GateResult) {
 	l.writeLine(time.Now(), timeline.Gate, describeGate(r))
 }
 
+// logNotice writes a warning or another remark of the runner as an event.
+func (l *eventLog) logNotice(at time.Time, text string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.writeLine(at, timeline.Runner, text)
+}
+
 func describeGate(r gates.GateResult) string {
 	return fmt.Sprintf("%s: %s: %s", r.Gate, r.Answer.Verdict, status.OneLine(r.Answer.Text.String()))
 }

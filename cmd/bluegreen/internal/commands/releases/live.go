@@ -71,7 +71,7 @@ func (v *liveView) describe(ctx context.Context, isTerminal bool) string {
 		}
 		text.WriteString("\n")
 		printer.WriteFact(&text, "until", printer.FormatUntil(t))
-		printer.WriteBlocked(&text, v.board.Release.Channel, t.Blocked)
+		printer.WriteBlocked(&text, v.board.Release.Channel, t.Blocked, false)
 		if t.Suspicion != nil { // the verdict has its figures
 			printer.WriteFact(&text, "health", t.Verdict.String())
 		}

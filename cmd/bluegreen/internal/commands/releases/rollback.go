@@ -28,11 +28,12 @@ has the old code, that colour gets all traffic at once. Otherwise the command de
 to one colour and gives it all traffic. Then it restores the other colour. It has no gates and no
 hold times, and works if the new code fails, hangs or is down.
 
-It deploys as the plan of that release says, with BLUE_GREEN_RESTORE=true, so run it where you
-run apply. It exits 0 when both colours have the old code, and 10 if new code still runs without a
-colour. If it is interrupted or a step has failed, run it again. A release that has deployed
-nothing ends even if its script fails again. In a release by hand, it shifts the traffic and
-deploys nothing.
+It deploys as the plan of that release says, with BLUE_GREEN_RESTORE=true, so run it where you run
+apply. If it cannot deploy from here, a process that still runs the release does that, and this
+command waits for it. It exits 0 when both colours have the old code, and 10 if new code still runs
+without a colour. If it is interrupted or a step has failed, run it again. A release that has
+deployed nothing ends even if its script fails again. In a release by hand, it shifts the traffic
+and deploys nothing.
 
 It executes that deployment only if this host has applied it, or if a plan or template in the
 working directory or in --plan has it. Otherwise it first shifts the traffic as far as it can, and
@@ -101,6 +102,8 @@ func (r *rollback) execute(ctx context.Context) error {
 	switch {
 	case err != nil:
 		return err
+	case p.CannotDeploy != "" && (!p.LacksCommand || !r.acceptsCommands) && r.hasRunner(ctx, rec):
+		return r.handOver(ctx, p)
 	case p.LacksCommand && (p.ShiftsFirst || rec.State.IsRollback()) && !p.Aborts && !r.isDryRun:
 		// The runner shifts the traffic as far as it can, and waits at the next deployment.
 	case p.LacksCommand:

@@ -3,6 +3,7 @@ package releases
 import (
 	"context"
 	"fmt"
+	"log/slog"
 	"sync"
 
 	"github.com/spf13/cobra"
@@ -15,6 +16,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/plan"
 	"github.com/bluegreen-go/bluegreen/internal/control/release"
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
+	"github.com/bluegreen-go/bluegreen/internal/control/status"
 	"github.com/bluegreen-go/bluegreen/internal/control/status/timeline"
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
 	"github.com/bluegreen-go/bluegreen/internal/message"
@@ -65,7 +67,7 @@ func (r *runner) withReleaseRunner(ctx context.Context, f func(s *store.Store, r
 	r.readPlanFile()
 	return r.client.WithStore(ctx, func(s *store.Store, conn *connect.Connection) error {
 		r.conn = conn
-		return f(s, release.NewRunner(s, release.WithAuthor(r.client.Author), release.WithFailFast(r.shouldFailFast), release.WithLogger(r.client.Out.Logger()),
+		return f(s, release.NewRunner(s, release.WithAuthor(r.client.Author), release.WithFailFast(r.shouldFailFast), release.WithLogger(printer.SentenceLogger(slog.LevelInfo, r.events.logNotice)),
 			release.WithMigration(handover.Migrate), release.WithHostChecks(), release.WithCommands(r.client.Commands), release.WithEventObserver(r.events.logEvent),
 			release.WithObserver(r.logChange), release.WithGateObserver(r.events.logGate), r.client.ConfigFilesOption(r.configFiles),
 			release.WithRejectedVersionsRefused(r.refusesAborted)))
@@ -83,9 +85,15 @@ func (r *runner) logChange(c record.Change) {
 
 // logAdvice prints the cause and the next action after a stop, and the work that an abort has not stopped. Before the
 // acceptance, it prints the verdict on each service.
-func (r *runner) logAdvice(ctx context.Context, releases *release.Runner, channel string, c record.Change) {
+func (r *runner) logAdvice(ctx context.Context, s *store.Store, releases *release.Runner, channel string, c record.Change) {
 	rec, err := releases.Get(ctx, channel)
 	if err != nil || rec.Revision != c.Revision {
+		return
+	}
+	const keepsRunning = "this command keeps running; type the next one in another terminal\n"
+	if rec.State.Status == record.Aborted {
+		printer.WriteSummary(r.client.Out.Stderr, r.readResult(ctx, s, rec), r.events.isVerbose)
+		r.client.Out.Logf(keepsRunning)
 		return
 	}
 	t := timeline.Of(rec, timeline.Input{})
@@ -95,16 +103,15 @@ func (r *runner) logAdvice(ctx context.Context, releases *release.Runner, channe
 	printer.WriteCause(r.client.Out.Stderr, rec)
 	printer.WriteFact(r.client.Out.Stderr, "warning", rec.RemainingWorkText())
 	printer.WriteFact(r.client.Out.Stderr, "next", t.Next.Text(channel))
-	printer.WriteFixHint(r.client.Out.Stderr, rec)
 	if t.Next.Command != "" {
-		r.client.Out.Logf("this command keeps running; type the next one in another terminal\n")
+		r.client.Out.Logf(keepsRunning)
 	}
 }
 
 // runToEnd runs the stored release of a channel, and prints the result. With --on-publish, the
 // proxy also follows the publishes of other operators during that time.
 func (r *runner) runToEnd(ctx context.Context, s *store.Store, releases *release.Runner, channel string) error {
-	r.advise = func(c record.Change) { r.logAdvice(ctx, releases, channel, c) }
+	r.advise = func(c record.Change) { r.logAdvice(ctx, s, releases, channel, c) }
 	followCtx, stopFollowing := context.WithCancel(ctx)
 	live := newLiveView(s, channel)
 	r.client.Activity.SetDescriber(func(isTerminal bool) string { return live.describe(followCtx, isTerminal) })
@@ -123,6 +130,11 @@ func (r *runner) runToEnd(ctx context.Context, s *store.Store, releases *release
 	} else if err != nil {
 		return err
 	}
+	return printRelease(r.client.Out, r.readResult(ctx, s, rec), r.events.isVerbose)
+}
+
+// readResult returns the board of a release that has stopped, without a reason that the events have given.
+func (r *runner) readResult(ctx context.Context, s *store.Store, rec *record.Record) *status.Board {
 	b := readBoard(ctx, s, rec)
 	if b.Release.Revision != rec.Revision { // the exit code is that of the stop, whatever operators have done since
 		b = boardOfRecord(rec)
@@ -130,5 +142,5 @@ func (r *runner) runToEnd(ctx context.Context, s *store.Store, releases *release
 	if r.events.hasSaid(b.Timeline.Reason.String()) {
 		b.Timeline.Reason = message.Message{}
 	}
-	return printRelease(r.client.Out, b, r.events.isVerbose)
+	return b
 }

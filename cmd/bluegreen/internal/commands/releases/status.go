@@ -65,7 +65,7 @@ given up or rolled back.`,
 			})
 		},
 	}
-	cmd.Flags().BoolVarP(&isVerbose, "verbose", "v", false, "show each service, each step and the commands of the plan")
+	cmd.Flags().BoolVarP(&isVerbose, "verbose", "v", false, "show each service, each step, all examples, boot IDs and the commands of the plan")
 	return client.Bind(cmd, session.ReadOnlyFlags)
 }
 

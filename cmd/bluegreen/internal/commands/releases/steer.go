@@ -207,8 +207,8 @@ func printReleaseState(out *printer.Printer, rec *record.Record) error {
 	t := timeline.Of(rec, timeline.Input{})
 	out.Printf("%s: release %s is %s\n", rec.Channel, rec.Release(), t.State)
 	printer.WriteFact(out.Stdout, "warning", rec.RemainingWorkText())
-	printer.WriteFact(out.Stdout, "next", t.Next.Text(rec.Channel))
-	printer.WriteFixHint(out.Stdout, rec)
+	next, _ := t.Advice(rec.Channel)
+	printer.WriteFact(out.Stdout, "next", next)
 	if !t.LastChance.IsZero() {
 		out.Printf("%s\n", t.LastChance)
 	}
