@@ -50,7 +50,7 @@ func TestStatusHasWhatApplyWaitsFor(t *testing.T) {
 				d.Clients["boot4"].Activity().Counter("checkout").Begin(sdk.Blue)
 				d.awaitStatus("drain blue")
 			},
-			[]string{"waits for: gateway/neutral host:104 [boot4] busy"},
+			[]string{"waits for: gateway/neutral host:104 busy"},
 		},
 		"a gate without data": {
 			"deploy: {manual: true}\nramp: {steps: [50], hold: 1s}\ngates: [{name: up, errorLogs: {max: 1}, patience: 1h}]",
