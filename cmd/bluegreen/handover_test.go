@@ -35,8 +35,8 @@ func TestLivingRunnerDeploysARollbackFromAnotherHost(t *testing.T) {
 					}
 					rollback = d.runInBackground("rollback checkout")
 				})
-				if code != exit.GivenUp {
-					t.Fatalf("apply: exit %d, want %d\n%s", code, exit.GivenUp, output)
+				if code != exit.ReleaseGivenUp {
+					t.Fatalf("apply: exit %d, want %d\n%s", code, exit.ReleaseGivenUp, output)
 				}
 				checkContainsAll(t, <-rollback, "the process that runs the release deploys", "blue runs the old code", "r1 is rolled back", "exit 0")
 			})

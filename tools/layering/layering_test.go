@@ -332,8 +332,8 @@ var importRules = []importRule{
 		violatingExample: pkg{path: "/sdk", imports: []string{"testing"}},
 	},
 	{
-		name: "only two released methods import the archived YAML library", packages: append([]string{"/cmd", "/devstack", "/examples", "/internal"}, productPackages...),
-		exemptPackages: []string{"/internal/control/plan$", "/internal/control/plan/batch$"}, forbiddenDeps: []string{"gopkg.in/yaml.v3"}, checksOnlyDirectImports: true,
+		name: "no package imports the archived YAML library", packages: append([]string{"/cmd", "/devstack", "/examples", "/internal"}, productPackages...),
+		forbiddenDeps: []string{"gopkg.in/yaml.v3"}, checksOnlyDirectImports: true,
 		reason:           "use its successor go.yaml.in/yaml/v3",
 		violatingExample: pkg{path: "/sdk", imports: []string{"gopkg.in/yaml.v3"}},
 	},
