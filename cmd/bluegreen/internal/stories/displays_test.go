@@ -16,7 +16,7 @@ var (
 	englishInPanel = regexp.MustCompile(`panel/\d+1: .*(\[en\]|\b[a-z]+ [a-z]+ [a-z]+ [a-z]+\b).*`)
 	linesOfApply   = regexp.MustCompile(`(?m)^.* apply/\d+: .*\n`)
 	// processBlocker matches the process and the detail of a blocker. The panel words its kind differently.
-	processBlocker = regexp.MustCompile(`^\S+/\w+ (?:\S+ (\[\S+\]) )?\S+ (.*)`)
+	processBlocker = regexp.MustCompile(`^\S+/\w+ (?:(\S+:\d+) (?:\[\S+\] )?)?\S+ (.*)`)
 )
 
 // checkDisplays fails if status or the panel lack a reason that apply has printed for a wait, or if the Chinese panel

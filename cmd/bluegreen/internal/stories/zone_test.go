@@ -51,7 +51,7 @@ func TestZoneFaultInEachPhase(t *testing.T) {
 func TestLostColourThatFailsIsDown(t *testing.T) {
 	r := tell(t, parse(t, "processes=1 rate=10 zone:stock-green/2m@share-blue+2s get@share-blue+29s abort@share-blue+30s"), 1)
 	for _, source := range []string{`status/\d+: problem`, `get/\d+: `, `abort/\d+: .*green cannot take all traffic`} {
-		if !regexp.MustCompile(source + `.*stock/green down.*` + downAndFailing).MatchString(r.Journal) {
+		if !regexp.MustCompile(source + `.*stock/green (down )?has no process.*` + downAndFailing).MatchString(r.Journal) {
 			t.Errorf("no line with %q says %q", source, downAndFailing)
 		}
 	}
