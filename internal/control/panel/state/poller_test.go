@@ -2,6 +2,7 @@ package state
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"testing"
 	"testing/synctest"
@@ -49,4 +50,25 @@ func TestSlowPollDelaysTheNextOnlyInLargeSystem(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestPollKeepsTheChannelsInAnOutage(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		memory := store.NewMemory()
+		if _, err := store.New(memory).Create(t.Context(), "checkout", []string{"order"}); err != nil {
+			t.Fatal(err)
+		}
+		p := NewPoller(store.New(memory), time.Second, Sources{})
+		p.RequestSubjects(SubjectChannel + "checkout")
+		before := p.Poll(t.Context())
+		memory.SetError(errors.New("refused"))
+		time.Sleep(time.Second)
+		if s := p.Poll(t.Context()); s.Problem == nil || s.Channel("checkout") == nil || s.Channel("checkout").Board == nil || !s.ReadAt.Equal(before.ReadAt) {
+			t.Errorf("got %+v, want a problem and the last board", s)
+		}
+		memory.SetError(nil)
+		if s := p.Poll(t.Context()); s.Problem != nil || !s.ReadAt.After(before.ReadAt) {
+			t.Errorf("got %+v, want a new state", s)
+		}
+	})
 }

@@ -16,6 +16,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/internal/control/release"
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/internal/test/metertest"
 	"github.com/bluegreen-go/bluegreen/internal/test/sdktest"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -247,6 +248,27 @@ func TestScrapesShareOneReadAndShowFailures(t *testing.T) {
 		w.Put(sdk.ChannelDataID("checkout"), "share: [")
 		time.Sleep(10 * time.Second)
 		wantMetricLines(t, scrape(t, e), `nacos_up 1`, `channel_readable{channel="checkout"} 0`)
+		w.Put(catalog.Index, "[")
+		time.Sleep(10 * time.Second)
+		wantMetricLines(t, scrape(t, e), `nacos_up 1`, `channel_readable{channel="bluegreen.index"} 0`)
+	})
+}
+
+// backendWithoutReports never answers a read of the reports.
+type backendWithoutReports struct{ store.Backend }
+
+func (backendWithoutReports) Agents(ctx context.Context) ([]sdk.Report, error) {
+	<-ctx.Done()
+	return nil, context.Cause(ctx)
+}
+
+func TestSlowNacosIsNotDown(t *testing.T) {
+	withCluster(t, func(t *testing.T, w *fakeBackend) {
+		e, err := New(backendWithoutReports{w})
+		if err != nil {
+			t.Fatal(err)
+		}
+		wantMetricLines(t, scrape(t, e), `nacos_up 1`, `reports_readable 0`, `channel_readable{channel="checkout"} 1`, `channel_revision{channel="checkout"} 1`)
 	})
 }
 
