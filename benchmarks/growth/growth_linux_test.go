@@ -2,7 +2,9 @@ package growth
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -78,19 +80,25 @@ func measureAll(t *testing.T, p *program, add func(name string, isPaced bool, us
 		add("`"+line+"`", false, func() cost { return p.run(t, line) })
 	}
 	exporter := p.serve(t, "metrics", "/metrics")
-	add("a scrape", false, func() cost {
-		return exporter.loadAfter(t, scrapeInterval, `bluegreen_channel_readable{channel="shop"} 1`)
-	})
+	add("a scrape", false, func() cost { return exporter.loadAfter(t, scrapeInterval, isCompleteScrape) })
 	exporter.stop()
 	if !benchmarks.InFull() {
 		return
 	}
 	for _, path := range pages { // a panel keeps reading for the pages that it has shown
 		panel := p.serve(t, "panel --tokens tokens --name-server=", path)
-		add("the page `"+path+"`", true, func() cost { return panel.loadAfter(t, pageInterval, "</html>") })
+		add("the page `"+path+"`", true, func() cost { return panel.loadAfter(t, pageInterval, isCompletePage) })
 		panel.stop()
 	}
 }
+
+var unreadableSeries = regexp.MustCompile(`(?m)^bluegreen_(channel|reports)_readable\S* 0$`)
+
+func isCompleteScrape(body string) bool {
+	return strings.Contains(body, `bluegreen_channel_readable{channel="shop"} 1`) && !unreadableSeries.MatchString(body)
+}
+
+func isCompletePage(body string) bool { return strings.Contains(body, "</html>") }
 
 func meanOf(rounds int, use func() cost) (mean cost) {
 	for range rounds {

@@ -125,17 +125,21 @@ func (s *server) load(t *testing.T) (string, error) {
 	return string(body), err
 }
 
-// loadAfter measures a pause and a load of the path, which must contain a text.
-func (s *server) loadAfter(t *testing.T, pause time.Duration, want string) cost {
+// loadAfter measures a pause and a load of the path. On a busy machine, the server may reach its time limit and leave
+// out a part. loadAfter then measures again.
+func (s *server) loadAfter(t *testing.T, pause time.Duration, isComplete func(body string) bool) (c cost) {
 	t.Helper()
-	return s.measure(func() time.Duration {
-		before := s.cpuTime(t)
-		time.Sleep(pause)
-		if body, err := s.load(t); err != nil || !strings.Contains(body, want) {
-			t.Fatalf("%s: got the error %v and %d bytes, want %q", s.url, err, len(body), want)
-		}
-		return s.cpuTime(t) - before
+	await(t, "a complete response of "+s.url, func() (isDone bool) {
+		c = s.measure(func() time.Duration {
+			before := s.cpuTime(t)
+			time.Sleep(pause)
+			body, err := s.load(t)
+			isDone = err == nil && isComplete(body)
+			return s.cpuTime(t) - before
+		})
+		return isDone
 	})
+	return c
 }
 
 // cpuTime reads the CPU clock of the process, as clock_getcpuclockid(3) does. /proc has only steps of 10 ms.
