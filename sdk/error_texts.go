@@ -30,7 +30,7 @@ var (
 	textLaneCycle           = message.Declare("rules.lane-cycle", "the parents of lane %q form a cycle")
 	textSizeAndLimit        = message.Declare("rules.bytes.v2", "%w: %d bytes (limit %d)")
 	textOtherVersion        = message.Declare("rules.other-version", "%w %q (want %q)")
-	textBadName             = message.Declare("document.bad-name", "bad name %q: %v (want %s)")
+	textBadName             = message.Declare("document.bad-name", "bad name %q: %v (want %v)")
 	textNotPositive         = message.Declare("rules.not-positive", "must be positive, got %d")
 	textUnknownState        = message.Declare("rules.state", "unknown state %q (want idle or active)")
 	textUnknownPolicy       = message.Declare("document.unknown-policy", "unknown policy %q (want other or fail)")

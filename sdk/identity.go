@@ -66,7 +66,7 @@ func IdentityFromEnv(application string) (Identity, error) {
 	// A neutral program may have any name: programs with such names worked before they used the
 	// SDK.
 	if chosen := fromEnv != "" || color != Neutral || lane != ""; chosen && !serviceNamePattern.MatchString(service) {
-		return Identity{}, fmt.Errorf("%w %q: %v; a channel cannot list this name (want %s)", ErrServiceName, service, value.FlawOf(service, serviceNamePattern), serviceNamePattern)
+		return Identity{}, fmt.Errorf("%w %q: %v; a channel cannot list this name (want %s)", ErrServiceName, service, value.FlawOf(service, serviceNamePattern), value.RuleOf(serviceNamePattern))
 	}
 	host, err := os.Hostname()
 	if err != nil {

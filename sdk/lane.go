@@ -189,7 +189,7 @@ var laneNamePattern = regexp.MustCompile(`^[a-z0-9][a-z0-9_-]{0,31}$`)
 // digits, "_" and "-", with a letter or digit first. The name of a colour is not valid.
 func CheckLane(name string) error {
 	if color, err := ParseColor(name); !laneNamePattern.MatchString(name) || err == nil && color != Neutral {
-		return fmt.Errorf("%w %q: %v (want %s)", ErrLaneName, name, value.FlawOf(name, laneNamePattern), laneNamePattern)
+		return fmt.Errorf("%w %q: %v (want %s)", ErrLaneName, name, value.FlawOf(name, laneNamePattern), value.RuleOf(laneNamePattern))
 	}
 	return nil
 }

@@ -237,7 +237,7 @@ const maxShare = 1 << 20
 // Validate returns all errors in the channel. Each is a [*FieldError]; several are joined.
 func (c *Channel) Validate() error {
 	v := validator{}
-	v.check(channelNamePattern.MatchString(c.Name), "channel", textBadName, c.Name, value.FlawOf(c.Name, channelNamePattern), channelNamePattern)
+	v.check(channelNamePattern.MatchString(c.Name), "channel", textBadName, c.Name, value.FlawOf(c.Name, channelNamePattern), value.RuleOf(channelNamePattern))
 	v.check(c.Revision > 0, "revision", textNotPositive, c.Revision)
 	v.check(c.State == Idle || c.State == Active, "state", textUnknownState, c.State)
 	v.check(c.WhenEmpty == UseOther || c.WhenEmpty == Fail || c.WhenEmpty == "", "whenEmpty", textUnknownPolicy, c.WhenEmpty)

@@ -146,7 +146,7 @@ func (c *Channel) validatePasses(v *validator) {
 	}
 	for i, g := range c.Passes.Guests {
 		field := fmt.Sprintf("passes.guests[%d]", i)
-		v.check(guestNamePattern.MatchString(g.Name), field+".name", textBadName, g.Name, value.FlawOf(g.Name, guestNamePattern), guestNamePattern)
+		v.check(guestNamePattern.MatchString(g.Name), field+".name", textBadName, g.Name, value.FlawOf(g.Name, guestNamePattern), value.RuleOf(guestNamePattern))
 		v.check(!g.Until.IsZero(), field+".until", textPassExpiry)
 		v.check(g.Color != Neutral, field+".color", textWantColor)
 		v.check(g.Color == Neutral || c.StageOf(g.Color) >= Registered, field+".color", textPassColor, message.Color(g.Color))

@@ -111,6 +111,12 @@ func (e *testPanel) openPage(path string) *page {
 	if err != nil {
 		e.t.Fatalf("a new window: %v", err)
 	}
+	return e.attachPage(id, path)
+}
+
+// attachPage loads a path of the panel in an empty window or tab.
+func (e *testPanel) attachPage(id target.ID, path string) *page {
+	e.t.Helper()
 	ctx, cancel := chromedp.NewContext(chromium.ctx, chromedp.WithTargetID(id))
 	p := &page{t: e.t, baseURL: e.address, ctx: ctx}
 	e.t.Cleanup(func() {

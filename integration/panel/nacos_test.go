@@ -26,10 +26,14 @@ import (
 func newNacosPanel(t *testing.T, opts ...panel.Option) *testPanel {
 	t.Helper()
 	t.Parallel()
-	cfg := nacos.Config{
-		Address: realnacos.Shared(t).Addr(), Namespace: "panel", Group: "PANEL_" + rand.Text(), Username: login.User, Password: login.Password,
-		Timeout: eventually.Limit, Logger: slog.New(slog.DiscardHandler),
-	}
+	return newPanelWithNacosConfig(t, nacos.Config{Address: realnacos.Shared(t).Addr(), Timeout: eventually.Limit}, opts...)
+}
+
+// newPanelWithNacosConfig is like newNacosPanel, with the address and the timeout of cfg.
+func newPanelWithNacosConfig(t *testing.T, cfg nacos.Config, opts ...panel.Option) *testPanel {
+	t.Helper()
+	cfg.Namespace, cfg.Group, cfg.Username, cfg.Password = "panel", "PANEL_"+rand.Text(), login.User, login.Password
+	cfg.Logger = slog.New(slog.DiscardHandler)
 	backend, err := nacos.Open(cfg)
 	if err != nil {
 		t.Fatal(err)

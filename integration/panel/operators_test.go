@@ -50,6 +50,7 @@ func TestTokenLoginAndViewerRole(t *testing.T) {
 		t.Errorf("%s has buttons %q", p.elementText("user"), got)
 	}
 	p.awaitLiveUpdates()
+	p.allowError("status of 401") // a poll may follow the sign-out
 	p.click("sign-out")
 	p.awaitExpression("the sign-in", elementByTestID("login"))
 	p.visit("/channels/checkout")
@@ -79,7 +80,7 @@ func TestConcurrentOperatorInputIsRejected(t *testing.T) {
 	second.allowError("status of 409")
 	second.click("go")
 	second.awaitExpression("the page says who was faster", elementByTestID("since"))
-	if got := second.elementText("since"); !strings.Contains(got, "promote") || !strings.Contains(got, "ann") {
+	if got := second.elementText("since"); strings.Contains(got, "running by") || !strings.Contains(got, "ann") {
 		t.Errorf("the page says %q", got)
 	}
 	if rec := e.releaseRecord(); rec.Revision != now {

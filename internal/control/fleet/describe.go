@@ -4,11 +4,14 @@ import (
 	"fmt"
 
 	"github.com/bluegreen-go/bluegreen/internal/message"
+	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 var (
 	textSubjectAndDetail = message.Declare("blocker.about", "%s %s")
 	textMoreBlockers     = message.Declare("blocker.more", "and %d more")
+	textNotUpdated        = message.Declare("blocker.not-updated", "%s on %s has not updated its instance lists, consumer groups or jobs yet (%v)")
+	textNoReport         = message.Declare("blocker.no-report", "%s on %s sends no report: %v")
 )
 
 // Describe returns the text of [Blocker.String] as a message.
@@ -51,6 +54,22 @@ func SummarizeBriefly(blockers []Blocker) string {
 		parts = append(parts, textMoreBlockers.New(more))
 	}
 	return message.Join(parts...).String()
+}
+
+// Explain is like [Describe], for a text that stands alone. It replaces the kinds that need the manual by a sentence.
+func Explain(b Blocker) message.Message {
+	subject, host := b.Service, fmt.Sprintf("%s:%d", b.Host, b.PID)
+	if b.Color != sdk.Neutral {
+		subject += "/" + b.Color.String()
+	}
+	switch {
+	case b.Boot == "" || b.Detail.IsZero():
+	case b.Kind == KindBlind:
+		return textNotUpdated.New(subject, host, b.Detail)
+	case b.Kind == KindMissing:
+		return textNoReport.New(subject, host, b.Detail)
+	}
+	return Describe(b)
 }
 
 // DescribeEach returns the texts of the first blockers, and then the number of the others.

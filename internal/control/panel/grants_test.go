@@ -1,7 +1,6 @@
 package panel
 
 import (
-	"bufio"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -89,18 +88,8 @@ func TestButtonsFollowTheRoleInTheChannel(t *testing.T) {
 			e, b := newPanelWithGrant(t, grant)
 			e.beginRelease(nil)
 			e.awaitPoll()
-			req, _ := http.NewRequestWithContext(t.Context(), http.MethodGet, b.baseURL+"/live?page=release&channel=checkout&has=x", nil)
-			req.Header = b.header
-			res, err := b.client.Do(req)
-			if err != nil {
-				t.Fatal(err)
-			}
-			defer res.Body.Close()
-			var update strings.Builder
-			for lines := bufio.NewScanner(res.Body); lines.Scan() && lines.Text() != ": "; { // until the first keep-alive
-				update.WriteString(lines.Text())
-			}
-			for name, text := range map[string]string{"page": b.get("/channels/checkout"), "history": b.get("/channels/checkout/history"), "update": update.String()} {
+			update := b.get("/live?page=release&channel=checkout&has=x")
+			for name, text := range map[string]string{"page": b.get("/channels/checkout"), "history": b.get("/channels/checkout/history"), "update": update} {
 				if got := strings.Contains(text, "say-abort"); got != want {
 					t.Errorf("the %s for %s has the button Abort: got %v, want %v", name, grant, got, want)
 				}

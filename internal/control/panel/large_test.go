@@ -96,7 +96,6 @@ func TestPageAndUpdatesOfLargeChannelStaySmall(t *testing.T) {
 		if page > 1<<20 {
 			t.Errorf("a page of %d bytes", page)
 		}
-		viewer := p.livePages.Hub.AddViewer(k, version, nil)
 		for i := range 2 {
 			r := all[0]
 			r.Seq += int64(i) + 1
@@ -104,7 +103,8 @@ func TestPageAndUpdatesOfLargeChannelStaySmall(t *testing.T) {
 			memory.PutAgent(r)
 			p.handleSnapshot(ctx, p.poller.Poll(ctx))
 		}
-		update := viewer.TakeEvent()
+		changed, _ := p.livePages.Hub.Changes(k, version, nil)
+		update := joinFragments(changed)
 		t.Logf("page %d bytes, update %d bytes", page, len(update))
 		if !strings.Contains(update, "v1") || len(update) > 8<<10 {
 			t.Errorf("an update of %d bytes for one process", len(update))
@@ -112,7 +112,7 @@ func TestPageAndUpdatesOfLargeChannelStaySmall(t *testing.T) {
 	})
 }
 
-// Hours of changes do not increase the used memory, whether or not viewers read them.
+// Hours of changes do not increase the used memory.
 func TestMemoryDoesNotGrowWithUpdates(t *testing.T) {
 	const slack = 1 << 20 // the runtime's own memory varies; all updates together have 2 MB
 	memnet.Test(t, func(t *testing.T) {
@@ -122,8 +122,7 @@ func TestMemoryDoesNotGrowWithUpdates(t *testing.T) {
 		}
 		k := render.PageKey{Page: render.PageRelease, Channel: "checkout", Lang: "en", Role: auth.Admin}
 		render := func() []live.Fragment { return e.panel.livePages.RenderFragments(k, e.panel.poller.LatestSnapshot()) }
-		reads, sleeps := e.panel.livePages.Hub.AddViewer(k, "", render), e.panel.livePages.Hub.AddViewer(k, "", render)
-		read, n := 0, 0
+		read, n, version := 0, 0, ""
 		changes := func(count int) uint64 {
 			for range count {
 				n++
@@ -131,7 +130,9 @@ func TestMemoryDoesNotGrowWithUpdates(t *testing.T) {
 				e.reportCurrentRules()
 				e.panel.authenticator.SignIn(httptest.NewRecorder(), &http.Request{}, auth.User{Name: "ann", Role: auth.Viewer})
 				time.Sleep(state.IdlePollInterval + time.Second) // long enough for one round of the poller
-				read += len(reads.TakeEvent())
+				var changed []live.Fragment
+				changed, version = e.panel.livePages.Hub.Changes(k, version, render)
+				read += len(joinFragments(changed))
 			}
 			runtime.GC()
 			var m runtime.MemStats
@@ -140,7 +141,7 @@ func TestMemoryDoesNotGrowWithUpdates(t *testing.T) {
 		}
 		before := changes(50)
 		after := changes(250)
-		t.Logf("%d kB read, heap %d → %d kB, %d bytes wait", read>>10, before>>10, after>>10, len(sleeps.TakeEvent()))
+		t.Logf("%d kB read, heap %d → %d kB", read>>10, before>>10, after>>10)
 		if read < 2*slack {
 			t.Errorf("only %d kB were read: the test tries nothing", read>>10)
 		}
@@ -148,4 +149,12 @@ func TestMemoryDoesNotGrowWithUpdates(t *testing.T) {
 			t.Errorf("the heap has grown from %d to %d kB", before>>10, after>>10)
 		}
 	})
+}
+
+func joinFragments(all []live.Fragment) string {
+	var text strings.Builder
+	for _, f := range all {
+		text.WriteString(string(f.HTML))
+	}
+	return text.String()
 }

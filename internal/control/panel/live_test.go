@@ -1,84 +1,68 @@
 package panel
 
 import (
-	"bufio"
-	"context"
 	"encoding/json"
 	"html"
 	"net/http"
+	"net/url"
 	"regexp"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/control/panel/auth"
+	"github.com/bluegreen-go/bluegreen/internal/test/memnet"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// stream reads the live updates of a page.
-type stream struct {
-	t           *testing.T
-	cancel      context.CancelFunc
-	lines       *bufio.Scanner
-	body        interface{ Close() error }
-	lastEventID string // id of the last event
+var updatesURLPattern = regexp.MustCompile(`data-live="([^"]+)"`)
+
+// tab polls for the changes of a page, like the panel's script.
+type tab struct {
+	*browser
+	address  *url.URL
+	isOutage bool // in the last answer
 }
 
-var streamURLPattern = regexp.MustCompile(`data-live="([^"]+)"`)
-
-// openStream opens the stream of a page. from is the id of the last event that the browser has, or "".
-func (b *browser) openStream(page, from string) *stream {
+// openTab returns a tab that shows a page.
+func (b *browser) openTab(page string) *tab {
 	b.t.Helper()
-	found := streamURLPattern.FindStringSubmatch(page)
+	found := updatesURLPattern.FindStringSubmatch(page)
 	if found == nil {
 		b.t.Fatalf("the page is not live\n%s", page)
 	}
-	ctx, cancel := context.WithCancel(b.t.Context())
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, b.baseURL+html.UnescapeString(found[1]), nil)
+	address, err := url.Parse(html.UnescapeString(found[1]))
 	if err != nil {
 		b.t.Fatal(err)
 	}
-	if from != "" {
-		req.Header.Set("Last-Event-ID", from)
-	}
-	res, err := b.client.Do(req)
-	if err != nil {
-		b.t.Fatal(err)
-	}
-	if res.StatusCode != http.StatusOK || res.Header.Get("Content-Type") != "text/event-stream" {
-		b.t.Fatalf("stream: %s", res.Status)
-	}
-	s := &stream{t: b.t, cancel: cancel, lines: bufio.NewScanner(res.Body), body: res.Body}
-	s.lines.Buffer(nil, 64<<20)
-	b.t.Cleanup(s.close)
-	return s
+	return &tab{browser: b, address: address}
 }
 
-func (s *stream) close() {
-	s.cancel()
-	_ = s.body.Close()
+func (t *tab) setVersion(version string) {
+	query := t.address.Query()
+	query.Set("has", version)
+	t.address.RawQuery = query.Encode()
 }
 
-// nextEvent returns the parts of the next event by their ids. It returns nil at the end of the stream.
-func (s *stream) nextEvent() map[string]string {
-	s.t.Helper()
-	for s.lines.Scan() {
-		line := s.lines.Text()
-		if id, ok := strings.CutPrefix(line, "id: "); ok {
-			s.lastEventID = id
-		}
-		if data, ok := strings.CutPrefix(line, "data: "); ok {
-			var parts []struct{ ID, HTML string }
-			if err := json.Unmarshal([]byte(data), &parts); err != nil {
-				s.t.Fatal(err)
-			}
-			all := map[string]string{}
-			for _, p := range parts {
-				all[p.ID] = p.HTML
-			}
-			return all
-		}
+// poll returns the parts that have changed since the last poll, by their ids.
+func (t *tab) poll() map[string]string {
+	t.t.Helper()
+	var update struct {
+		Version  string
+		IsOutage bool
+		Parts    []struct{ ID, HTML string }
 	}
-	return nil
+	if err := json.Unmarshal([]byte(t.get(t.address.String())), &update); err != nil {
+		t.t.Fatal(err)
+	}
+	t.setVersion(update.Version)
+	t.isOutage = update.IsOutage
+	all := map[string]string{}
+	for _, p := range update.Parts {
+		all[p.ID] = p.HTML
+	}
+	return all
 }
 
 // changeReportedVersion makes one process report another version.
@@ -97,41 +81,53 @@ func (e *testPanel) changeReportedVersion(version string) {
 // Viewers receive only the parts that have changed.
 func TestViewersReceiveOnlyChangedFragments(t *testing.T) {
 	withPanel(t, func(t *testing.T, e *testPanel, b *browser) {
-		page := b.get("/channels/checkout")
-		s := b.openStream(page, "")
-		e.changeReportedVersion("v7")
-		got := s.nextEvent()
-		row := got["process-order-blue-0"]
-		if !strings.Contains(row, "v7") || got["board"] != "" || got["steps"] != "" {
+		tab := b.openTab(b.get("/channels/checkout"))
+		for _, version := range []string{"v7", "v8"} {
+			e.changeReportedVersion(version)
+			e.awaitPoll()
+			synctest.Wait()
+		}
+		if got := tab.poll(); !strings.Contains(got["process-order-blue-0"], "v8") || got["board"] != "" || got["steps"] != "" {
 			t.Errorf("want the process's row and the summary, got %v", got)
 		}
-		seen := s.lastEventID
-		s.close()
-		e.changeReportedVersion("v8")
-		e.awaitPoll()
-		if got := b.openStream(page, seen).nextEvent(); !strings.Contains(got["process-order-blue-0"], "v8") || got["steps"] != "" {
-			t.Errorf("after a lost connection: got %v, want what came meanwhile", got)
+		if got := tab.poll(); len(got) > 0 {
+			t.Errorf("without a change: got %v", got)
 		}
-		if got := b.openStream(page, "another.7").nextEvent(); got["steps"] == "" || got["board"] == "" {
-			t.Errorf("after another life of the panel: got %d parts, want all", len(got))
+		tab.setVersion("another.7")
+		if got := tab.poll(); got["steps"] == "" || got["board"] == "" {
+			t.Errorf("after a restart of the panel: got %d parts, want all", len(got))
 		}
 	})
 }
 
-// A stream ends when its viewer disconnects, and all streams end with the panel. TestMain checks
-// that no goroutine is left. This test has real sockets.
-func TestStreamsEndWithViewerOrPanel(t *testing.T) {
-	e := newTestPanel(t)
-	b := e.browser()
-	page := b.get("/")
-	gone, stays := b.openStream(page, ""), b.openStream(page, "")
-	viewers := e.panel.livePages.Hub.ViewerCount
-	eventually.True(t, "two viewers", func() bool { return viewers() == 2 })
-	gone.close()
-	eventually.True(t, "one viewer", func() bool { return viewers() == 1 })
-	e.panel.Close()
-	for stays.nextEvent() != nil {
-	}
-	eventually.True(t, "no viewer", func() bool { return viewers() == 0 })
-	e.panel.Close() // a second call has no effect
+// Polls hold no connection, and do not use up the allowance for other requests.
+func TestManyTabsDelayNoClick(t *testing.T) {
+	withPanel(t, func(t *testing.T, _ *testPanel, b *browser) {
+		tab, began := b.openTab(b.get("/channels/checkout")), time.Now()
+		for range 500 {
+			tab.poll()
+		}
+		if took := time.Since(began); took > 0 {
+			t.Errorf("the polls have waited for %v", took)
+		}
+		b.get("/channels/checkout")
+	})
+}
+
+func TestSignOutEndsUpdates(t *testing.T) {
+	memnet.Test(t, func(t *testing.T) {
+		with, secrets := newTokens(t)
+		e := newTestPanel(t, with)
+		b := e.browser()
+		b.signIn(secrets[auth.Viewer])
+		tab := b.openTab(b.get("/"))
+		tab.poll()
+		address, _ := url.Parse(b.baseURL)
+		cookies := b.client.Jar.Cookies(address)
+		b.post("/logout", nil)
+		b.client.Jar.SetCookies(address, cookies) // the session ends in the panel, and not only in the browser
+		if res, body := b.do(http.MethodGet, tab.address.String(), nil); res.StatusCode != http.StatusUnauthorized {
+			t.Errorf("got %s\n%s", res.Status, body)
+		}
+	})
 }

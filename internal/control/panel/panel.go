@@ -55,7 +55,7 @@ func New(s *store.Store, opts ...Option) (*Panel, error) {
 	ctx, stop := context.WithCancelCause(context.Background())
 	audit, operations := auth.AuditLog{Logger: cfg.log}, state.NewOperations()
 	p := &Panel{authenticator: users, poller: state.NewPoller(s, cfg.pollInterval, cfg.sources), alerts: &alerts.Receiver{Store: s, Audit: audit}, stop: stop}
-	p.livePages = &pages.LiveHandler{Writer: writer, Poller: p.poller, Operations: operations, Hub: live.NewHub[render.PageKey](), Closed: ctx.Done()}
+	p.livePages = &pages.LiveHandler{Writer: writer, Poller: p.poller, Operations: operations, Hub: live.NewHub[render.PageKey](), PollInterval: cfg.pollInterval}
 	p.backgroundRunner = &actions.BackgroundRunner{Store: s, Operations: operations, Poller: p.poller, Context: ctx, Goroutines: &p.goroutines}
 	p.releases = &actions.ReleaseRunner{
 		IsEnabled: cfg.runsReleases, IsLoginDisabled: users.IsLoginDisabled(), Store: s, Commands: cfg.commands,
@@ -91,7 +91,7 @@ func (p *Panel) Link(address string) string {
 // ServeHTTP implements [http.Handler].
 func (p *Panel) ServeHTTP(w http.ResponseWriter, r *http.Request) { p.handler.ServeHTTP(w, r) }
 
-// Close ends all streams and operations, and blocks until they have ended. An undo that is waiting
+// Close ends all operations, and blocks until they have ended. An undo that is waiting
 // for processes has already published its rules, which stay in force.
 func (p *Panel) Close() {
 	p.stop(errClosed)

@@ -68,7 +68,7 @@ func TestEachRouteRequiresItsRole(t *testing.T) {
 		}{
 			{"GET", "/", map[auth.Role]int{auth.NoRole: 303, auth.Viewer: 200}},
 			{"GET", "/channels/checkout", map[auth.Role]int{auth.NoRole: 303, auth.Viewer: 200}},
-			{"GET", "/live?page=channels&has=x", map[auth.Role]int{auth.NoRole: 401}},
+			{"GET", "/live?page=channels&has=x", map[auth.Role]int{auth.NoRole: 401, auth.Viewer: 200}},
 			{"GET", "/metrics", map[auth.Role]int{auth.NoRole: 401, auth.Viewer: 404}},
 			{"GET", "/static/style.css", map[auth.Role]int{auth.NoRole: 200}},
 			{"GET", "/channels/checkout/say/resume", map[auth.Role]int{auth.NoRole: 303, auth.Viewer: 403, auth.Operator: 200}},
@@ -104,9 +104,6 @@ func TestEachRouteRequiresItsRole(t *testing.T) {
 			for role := auth.NoRole; role <= auth.Admin; role++ {
 				if status, ok := tt.want[role]; ok {
 					want = status
-				}
-				if strings.HasPrefix(tt.path, "/live") && role > auth.NoRole {
-					continue // the stream does not end
 				}
 				res, body := browsers[role].do(tt.method, tt.path, at)
 				if res.StatusCode != want {
@@ -206,7 +203,7 @@ func TestOutdatedActionIsRefusedAndShowsNewerChanges(t *testing.T) {
 			t.Fatalf("promote: %d\n%s", status, body)
 		}
 		status, body := two.post("/channels/checkout/say/promote", saw)
-		if status != http.StatusConflict || !strings.Contains(body, "promote: running by the-operator") {
+		if status != http.StatusConflict || !strings.Contains(body, "<strong>the-operator</strong> · ") || strings.Contains(body, "running by") {
 			t.Errorf("the second one: %d\n%s", status, body)
 		}
 		now, err := release.NewRunner(e.store).Get(t.Context(), "checkout")

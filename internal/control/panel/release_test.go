@@ -157,20 +157,18 @@ func TestNoManualStepsAreOfferedFromOutdatedRules(t *testing.T) {
 	})
 }
 
-// A page reconnects to a restarted panel that has not read the channel yet.
-func TestStreamWaitsForUnreadChannel(t *testing.T) {
+// A poll of a page makes the panel read a channel that it does not know yet.
+func TestPollFindsUnreadChannel(t *testing.T) {
 	memnet.Test(t, func(t *testing.T) {
 		e := newTestPanel(t, WithPoll(time.Hour))
 		e.awaitPoll()
 		if _, err := e.store.Create(t.Context(), "unread", []string{"cart"}); err != nil {
 			t.Fatal(err)
 		}
-		res, err := e.browser().client.Get(e.server.URL + "/live?page=release&has=x&channel=unread")
-		if err != nil {
-			t.Fatal(err)
-		}
-		if _ = res.Body.Close(); res.StatusCode != http.StatusOK {
-			t.Errorf("got %s", res.Status)
-		}
+		const path = "/live?page=release&has=x&channel=unread"
+		b := e.browser()
+		b.do(http.MethodGet, path, nil)
+		time.Sleep(DefaultPoll)
+		wantContains(t, b.get(path), "/channels/unread/begin")
 	})
 }

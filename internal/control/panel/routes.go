@@ -58,7 +58,7 @@ func (p *Panel) addPageRoutes(r router, cfg config, form actions.FormHandler) {
 	r.mux.HandleFunc("GET /static/", pages.ServeStatic)
 	r.handle("GET /preferences", auth.NoRole, pages.SavePreferences(p.authenticator.Cookies))
 	r.handle("GET /{$}", auth.Viewer, p.livePages.ShowChannels)
-	r.handle("GET /live", auth.Viewer, p.livePages.Stream)
+	r.handle("GET "+pages.UpdatesPath, auth.Viewer, p.livePages.SendUpdate)
 	r.handle("GET /messages", auth.Viewer, p.livePages.ShowMessages)
 	r.handle("GET /jobs", auth.Viewer, p.livePages.ShowJobs)
 	r.handle("GET /explain", auth.Viewer, explain.Show)

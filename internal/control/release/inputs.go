@@ -135,14 +135,6 @@ func (e *MovedError) Error() string {
 	return fmt.Sprintf("release of %s has changed since revision %d: %s", e.Channel, e.At, strings.Join(texts, "; "))
 }
 
-// Messages returns the text of each change.
-func (e *MovedError) Messages() (texts []message.Message) {
-	for _, c := range e.Since {
-		texts = append(texts, c.Message())
-	}
-	return texts
-}
-
 // checkExpectedRevision returns a [MovedError] if the input was decided on another revision than the record's.
 // If at is 0, it accepts any revision.
 func checkExpectedRevision(rec *record.Record, at int64, in record.Input) error {

@@ -52,19 +52,21 @@ func (c *Control) Protect(next http.Handler, trustedOrigins []string) (http.Hand
 		h.Set("Cross-Origin-Opener-Policy", "same-origin")
 		h.Set("Cross-Origin-Resource-Policy", "same-origin")
 		h.Set("Cache-Control", "no-store")
+		user, requests := c.authenticator.Authenticate(r), c.limits.requests
+		if r.URL.Path == pages.UpdatesPath && user.Role > auth.NoRole {
+			requests = c.limits.updates
+		}
 		switch {
 		case c.authenticator.IsLoginDisabled() && !isLocalRequest(r):
 			c.writer.ShowError(w, r, http.StatusForbidden, "error.local")
-		case !c.limits.requests.allow(auth.ClientAddress(r)):
+		case !requests.allow(auth.ClientAddress(r)):
 			c.writeRateLimitError(w, r)
 		default:
 			if r.Method == http.MethodPost {
-				// A read timeout of the whole server would also end streams. Response recorders
-				// have none.
-				_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(formReadTimeout))
+				_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(formReadTimeout)) // response recorders have none
 			}
 			r.Body = http.MaxBytesReader(w, r.Body, maxBodySize(r))
-			inner.ServeHTTP(w, auth.WithUser(r, c.authenticator.Authenticate(r)))
+			inner.ServeHTTP(w, auth.WithUser(r, user))
 		}
 	}), nil
 }
@@ -87,8 +89,6 @@ func (c *Control) require(admits func(*http.Request) bool, h http.HandlerFunc) h
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		u, isAdmitted := auth.UserFromRequest(r), admits(r)
 		switch {
-		case isAdmitted && r.URL.Path == "/live":
-			h(w, r)
 		case isAdmitted:
 			if !c.parseForm(w, r) {
 				return
@@ -99,7 +99,7 @@ func (c *Control) require(admits func(*http.Request) bool, h http.HandlerFunc) h
 		case u.Role > auth.NoRole, len(u.Grants) > 0:
 			c.audit.Record(r, "refused")
 			c.writer.ShowError(w, r, http.StatusForbidden, "error.role")
-		case r.Method == http.MethodGet && r.Header.Get("Authorization") == "" && r.URL.Path != "/live" && r.URL.Path != "/metrics":
+		case r.Method == http.MethodGet && r.Header.Get("Authorization") == "" && r.URL.Path != pages.UpdatesPath && r.URL.Path != "/metrics":
 			if r.Header.Get("Sec-Fetch-Site") == "cross-site" {
 				// Browsers do not send the session cookie with a link from another site, but they
 				// do when they repeat the request.
@@ -107,6 +107,9 @@ func (c *Control) require(admits func(*http.Request) bool, h http.HandlerFunc) h
 				return
 			}
 			http.Redirect(w, r, "/login?back="+url.QueryEscape(r.URL.RequestURI()), http.StatusSeeOther)
+		case r.Method == http.MethodPost && r.Header.Get("Authorization") == "" && strings.Contains(r.Header.Get("Accept"), "text/html"):
+			// A browser has sent a form. After the sign-in, the user checks the form and sends it again.
+			http.Redirect(w, r, "/login?ended=1&back="+url.QueryEscape(pages.PagePath(r)), http.StatusSeeOther)
 		default:
 			http.Error(w, "not authenticated: sign in, or send a token in the header Authorization", http.StatusUnauthorized)
 		}

@@ -14,14 +14,15 @@ import (
 
 // rateLimiters bounds the request rates of each address or user.
 type rateLimiters struct {
-	requests *limiter // all requests
+	requests *limiter // all requests except updates
+	updates  *limiter // the polls of open pages, which must not use up the allowance for clicks
 	signIns  *limiter
 	actions  *limiter
 	alerts   *limiter // by user
 }
 
 func newRateLimiters() rateLimiters {
-	return rateLimiters{requests: newLimiter(50, 300), signIns: newLimiter(1, 20), actions: newLimiter(1, 20), alerts: newLimiter(1, 20)}
+	return rateLimiters{requests: newLimiter(50, 300), updates: newLimiter(1000, 2000), signIns: newLimiter(1, 20), actions: newLimiter(1, 20), alerts: newLimiter(1, 20)}
 }
 
 // LimitSignIns limits how often each client address may call h.

@@ -8,7 +8,7 @@ import (
 
 var (
 	textPublished = message.Declare("operation.published", "revision %d is published")
-	textBlocked   = message.Declare("operation.blocked", "waits for %s")
+	textBlocked   = message.Declare("operation.first-blocker", "the first blocker: %v")
 	textCertified = message.Declare("operation.certified", "the drain of %s has ended")
 	textPassed    = message.Declare("operation.passed", "all processes follow revision %d")
 )
@@ -42,5 +42,5 @@ func describeProgress(e store.Event, last message.Message) message.Message {
 	if len(blockers) == 0 {
 		return last
 	}
-	return textBlocked.New(fleet.DescribeAll(blockers))
+	return textBlocked.New(fleet.Explain(blockers[0]))
 }

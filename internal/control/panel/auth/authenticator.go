@@ -59,9 +59,10 @@ func (a *Authenticator) Authenticate(r *http.Request) User {
 	return a.sessions.findUser(cookie.Value, time.Now())
 }
 
-// FindUserByToken returns the user with the secret. It compares in constant time.
+// FindUserByToken returns the user with the secret. It ignores spaces around the secret, and compares in
+// constant time.
 func (a *Authenticator) FindUserByToken(secret string) (found User) {
-	hash := sha256.Sum256([]byte(secret))
+	hash := sha256.Sum256([]byte(strings.TrimSpace(secret)))
 	for _, t := range a.Tokens {
 		if subtle.ConstantTimeCompare(hash[:], t.hash[:]) == 1 {
 			found = t.user()

@@ -56,6 +56,15 @@ func (g Grant) Role() Role {
 	return g.role
 }
 
+// Limited returns the role that the grant gives only in some channels, and those channels. It returns [NoRole] for a
+// grant without such a role.
+func (g Grant) Limited() (Role, []string) {
+	if g.channels == "" {
+		return NoRole, nil
+	}
+	return g.role, strings.Split(g.channels, "+")
+}
+
 func (g Grant) isPlainRole() bool { return g == Grant{role: g.role} }
 
 func (g Grant) covers(channel string) bool {

@@ -1,3 +1,3 @@
-// Package live shares rendered pages among their viewers, and tells each viewer which fragments have
-// changed. It knows neither the content of the pages nor HTTP.
+// Package live keeps the rendered fragments of the open pages, and finds those that a browser lacks. All viewers of
+// a page share its rendering.
 package live

@@ -7,11 +7,11 @@ import (
 
 // Fragment is a part of a page with live updates: the HTML element with the id.
 type Fragment struct {
-	ID   string
-	HTML template.HTML
+	ID   string        `json:"id"`
+	HTML template.HTML `json:"html"`
 	// Rows are elements within the fragment. If only rows differ, viewers receive only these.
-	Rows            []Fragment
-	HTMLWithoutRows template.HTML // the element without its rows
+	Rows            []Fragment    `json:"-"`
+	HTMLWithoutRows template.HTML `json:"-"` // the element without its rows
 }
 
 // changedFragments returns the parts that have changed between before and after.

@@ -7,17 +7,12 @@ import (
 	"strings"
 	"sync"
 	"time"
-
-	"github.com/bluegreen-go/bluegreen/internal/wait/wake"
 )
 
 const (
 	// maxCachedPages is the largest number of pages that are kept.
-	maxCachedPages = 200
-	// maxViewers is the largest number of streams.
-	maxViewers = 1000
-	// cachedPageLifetime is how long a page without viewers is kept up to date after its last request, so
-	// that a browser can load it and then open its stream.
+	maxCachedPages = 1000
+	// cachedPageLifetime is how long a page is kept up to date after its last request.
 	cachedPageLifetime = time.Minute
 )
 
@@ -25,10 +20,9 @@ const (
 type Hub[K comparable] struct {
 	instanceID string // distinguishes the versions of this panel from those of another process
 
-	mu          sync.Mutex
-	version     int64
-	pages       map[K]*cachedPage
-	viewerCount int
+	mu      sync.Mutex
+	version int64
+	pages   map[K]*cachedPage
 }
 
 // NewHub returns a hub without pages.
@@ -36,88 +30,60 @@ func NewHub[K comparable]() *Hub[K] {
 	return &Hub[K]{instanceID: strconv.FormatUint(rand.Uint64(), 36), pages: map[K]*cachedPage{}}
 }
 
-// Render renders a page, sends the changes to its viewers, and returns its fragments and their
-// version.
+// Render renders a page, and returns its fragments and their version.
 func (h *Hub[K]) Render(k K, render func() []Fragment) ([]Fragment, string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	page, _ := h.findOrAddPage(k)
-	page.lastUsed = time.Now()
 	h.version++
 	page.replaceFragments(render(), h.version)
-	return page.fragments, h.instanceID + "." + strconv.FormatInt(h.version, 10)
+	return page.fragments, h.versionText()
 }
 
-// Update renders all pages again and sends the changes to their viewers.
+// Update renders all open pages again.
 func (h *Hub[K]) Update(render func(K) []Fragment) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.version++
-	now := time.Now()
-	maps.DeleteFunc(h.pages, func(_ K, page *cachedPage) bool {
-		return len(page.viewers) == 0 && now.Sub(page.lastUsed) > cachedPageLifetime
-	})
+	maps.DeleteFunc(h.pages, func(_ K, page *cachedPage) bool { return time.Since(page.lastUsed) > cachedPageLifetime })
 	for k, page := range h.pages {
 		page.replaceFragments(render(k), h.version)
 	}
 }
 
-// AddViewer adds a viewer and returns it. known is the version of the page in the browser: the viewer
-// first receives all changes since that version. Join returns nil if there are too many viewers.
-func (h *Hub[K]) AddViewer(k K, known string, render func() []Fragment) *Viewer {
+// Changes returns the parts of a page that have changed since the version known, and the present version. It
+// calls render only if the page is not open.
+func (h *Hub[K]) Changes(k K, known string, render func() []Fragment) ([]Fragment, string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if h.viewerCount >= maxViewers {
-		return nil
-	}
-	v := &Viewer{pendingUpdates: map[string]pendingUpdate{}, ready: wake.NewSignal(), hubInstanceID: h.instanceID}
 	page, isNew := h.findOrAddPage(k)
 	if isNew {
+		h.version++
 		page.replaceFragments(render(), h.version)
 	}
-	epoch, text, _ := strings.Cut(known, ".")
+	instanceID, text, _ := strings.Cut(known, ".")
 	version, err := strconv.ParseInt(text, 10, 64)
-	if err != nil || epoch != h.instanceID {
+	if err != nil || instanceID != h.instanceID {
 		version = -1 // version of another panel process: send everything
 	}
-	if missed := page.fragmentsAfterVersion(version); len(missed) > 0 {
-		v.enqueue(missed, h.version)
-	}
-	h.viewerCount++
-	page.viewers[v], page.lastUsed = true, time.Now()
-	return v
+	return page.fragmentsAfterVersion(version), h.versionText()
 }
 
-// RemoveViewer removes a viewer that [Hub.AddViewer] has returned.
-func (h *Hub[K]) RemoveViewer(k K, v *Viewer) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	h.viewerCount--
-	if page := h.pages[k]; page != nil {
-		delete(page.viewers, v)
-		page.lastUsed = time.Now()
-	}
-}
+func (h *Hub[K]) versionText() string { return h.instanceID + "." + strconv.FormatInt(h.version, 10) }
 
-// ViewerCount returns the number of viewers of all pages.
-func (h *Hub[K]) ViewerCount() int {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	return h.viewerCount
-}
-
-// findOrAddPage returns the kept page, or creates it.
+// findOrAddPage returns the kept page, or creates it. It marks the page as used.
 func (h *Hub[K]) findOrAddPage(k K) (page *cachedPage, isNew bool) {
 	if page = h.pages[k]; page != nil {
+		page.lastUsed = time.Now()
 		return page, false
 	}
 	h.evictIfFull()
-	page = &cachedPage{versionByFragment: map[string]int64{}, viewers: map[*Viewer]bool{}}
+	page = &cachedPage{versionByFragment: map[string]int64{}, lastUsed: time.Now()}
 	h.pages[k] = page
 	return page, true
 }
 
-// evictIfFull drops the least recently used page without viewers if there are too many pages.
+// evictIfFull drops the least recently used page if there are too many pages.
 func (h *Hub[K]) evictIfFull() {
 	if len(h.pages) < maxCachedPages {
 		return
@@ -125,24 +91,21 @@ func (h *Hub[K]) evictIfFull() {
 	var oldest *cachedPage
 	var oldestKey K
 	for k, page := range h.pages {
-		if len(page.viewers) == 0 && (oldest == nil || page.lastUsed.Before(oldest.lastUsed)) {
+		if oldest == nil || page.lastUsed.Before(oldest.lastUsed) {
 			oldest, oldestKey = page, k
 		}
 	}
-	if oldest != nil {
-		delete(h.pages, oldestKey)
-	}
+	delete(h.pages, oldestKey)
 }
 
 // cachedPage is a rendered page that several viewers share.
 type cachedPage struct {
 	fragments         []Fragment
 	versionByFragment map[string]int64 // version of the last change, by id
-	viewers           map[*Viewer]bool
-	lastUsed          time.Time // the time of the last request
+	lastUsed          time.Time        // the time of the last request
 }
 
-// replaceFragments replaces the parts and sends the changes to the viewers.
+// replaceFragments replaces the parts and gives the changed ones the version.
 func (page *cachedPage) replaceFragments(parts []Fragment, version int64) {
 	updated := changedFragments(page.fragments, parts)
 	page.fragments = parts
@@ -151,12 +114,6 @@ func (page *cachedPage) replaceFragments(parts []Fragment, version int64) {
 		for _, row := range f.Rows {
 			page.versionByFragment[row.ID] = version
 		}
-	}
-	if len(updated) == 0 {
-		return
-	}
-	for v := range page.viewers {
-		v.enqueue(updated, version)
 	}
 }
 

@@ -47,6 +47,10 @@ func (h *Handlers) ShowForm(w http.ResponseWriter, r *http.Request) {
 		h.signIn(w, r, r.URL.Query())
 		return
 	}
+	if r.URL.Query().Has("ended") {
+		h.writeForm(w, r, http.StatusOK, "login.ended")
+		return
+	}
 	h.writeForm(w, r, http.StatusOK, "")
 }
 
@@ -59,7 +63,7 @@ func (h *Handlers) writeForm(w http.ResponseWriter, r *http.Request, status int,
 	if h.Provider != nil {
 		l.ProviderName = h.Provider.Name()
 	}
-	h.Writer.Show(w, r, status, "page-login", l, pages.Layout{Title: v.Text("login.title")})
+	h.Writer.Show(w, r, status, "page-login", l, pages.Layout{Title: v.Text("login.title"), IsRefusal: true})
 }
 
 // SignInWithToken signs in the user of the token in the form.

@@ -4,15 +4,20 @@ import (
 	"errors"
 	"net/http"
 
+	"context"
+	"github.com/bluegreen-go/bluegreen/internal/control/panel/auth"
 	"github.com/bluegreen-go/bluegreen/internal/control/panel/render"
 	"github.com/bluegreen-go/bluegreen/internal/control/panel/state"
 	"github.com/bluegreen-go/bluegreen/internal/control/release"
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/control/status"
+	"github.com/bluegreen-go/bluegreen/internal/control/status/timeline"
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
 	"github.com/bluegreen-go/bluegreen/internal/control/store/transition"
 	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/sdk"
+	"slices"
+	"time"
 )
 
 // Errors of actions that [Writer.ShowActionError] knows.
@@ -31,8 +36,9 @@ var (
 type Failure struct {
 	Text         string // the name of a text in package i18n
 	Cause        error  // nil if Text says everything
-	NewerChanges []message.Message
+	NewerChanges []timeline.Event
 	ReturnURL    string
+	RoleText     string // what the user may do; set for a refusal
 }
 
 // ShowError writes an error page.
@@ -46,7 +52,15 @@ func (pw *Writer) ShowErrorDetails(w http.ResponseWriter, r *http.Request, statu
 	if f.Text != "" {
 		f.Text = v.Text(f.Text)
 	}
-	pw.Show(w, r, status, "failure", f, Layout{Title: v.Text("error.title")})
+	u, layout := auth.UserFromRequest(r), Layout{Title: v.Text("error.title"), IsRefusal: true}
+	switch {
+	case u.Role == auth.NoRole:
+	case status == http.StatusForbidden:
+		f.RoleText = describeRole(v, u)
+	case status == http.StatusBadGateway && r.Method == http.MethodGet:
+		layout.UpdatesURL, layout.ReloadsAfterOutage = UpdatesPath+"?page="+render.PageOutage, true
+	}
+	pw.Show(w, r, status, "failure", f, layout)
 }
 
 // ShowActionError writes the error page of a refused action. If the channel has changed since the user's
@@ -59,7 +73,7 @@ func (pw *Writer) ShowActionError(w http.ResponseWriter, r *http.Request, err er
 	_, forbidden := errors.AsType[*transition.RuleError](err)
 	switch {
 	case isMoved:
-		f.Text, f.Cause, f.NewerChanges = "error.moved", nil, moved.Messages()
+		f.Text, f.Cause, f.NewerChanges = "error.moved", nil, pw.eventsSince(r.Context(), moved)
 	case errors.Is(err, sdk.ErrConflict):
 		f.Text = "error.conflict"
 	case errors.Is(err, ErrChannelForbidden):
@@ -85,6 +99,18 @@ func (pw *Writer) ShowActionError(w http.ResponseWriter, r *http.Request, err er
 		status = http.StatusBadGateway
 	}
 	pw.ShowErrorDetails(w, r, status, f)
+}
+
+// eventsSince returns the events of a release after the user's decision, in the words of the release's log. It
+// returns nil if the release cannot be read.
+func (pw *Writer) eventsSince(ctx context.Context, moved *release.MovedError) []timeline.Event {
+	rec, err := release.NewRunner(pw.store).Get(ctx, moved.Channel)
+	doc, docErr := pw.store.Document(ctx, moved.Channel)
+	if err != nil || docErr != nil {
+		return nil
+	}
+	t := timeline.Of(rec, timeline.Input{Now: time.Now(), Status: &store.Status{Channel: doc.Channel}})
+	return slices.DeleteFunc(t.Events, func(e timeline.Event) bool { return e.Revision <= moved.At })
 }
 
 // NotFound writes the error page for an unknown path.

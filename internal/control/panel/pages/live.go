@@ -16,13 +16,14 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/message"
 )
 
-// LiveHandler serves the pages that update by themselves, and their streams of changes.
+// LiveHandler serves the pages that update by themselves, and their changes.
 type LiveHandler struct {
 	Writer     *Writer
 	Poller     *state.Poller
 	Operations *state.Operations
 	Hub        *live.Hub[render.PageKey]
-	Closed     <-chan struct{} // ends all streams
+	// PollInterval is the time between two polls of a visible page.
+	PollInterval time.Duration
 }
 
 // RenderFragments renders the parts of a page that update by themselves.
@@ -30,15 +31,25 @@ func (l *LiveHandler) RenderFragments(k render.PageKey, s *state.Snapshot) []liv
 	return l.Writer.views[k.Lang].RenderFragments(k, s, l.Operations.ForChannel(k.Channel))
 }
 
-// UpdateOpenPages renders all open pages with a new snapshot, and sends the changes to their viewers.
+// UpdateOpenPages renders all open pages with a new snapshot.
 func (l *LiveHandler) UpdateOpenPages(s *state.Snapshot) {
 	l.Hub.Update(func(k render.PageKey) []live.Fragment { return l.RenderFragments(k, s) })
+}
+
+// recentSnapshot returns the snapshot for a page. In an outage it does not wait, because a round then lasts until
+// its time limit. The page updates itself when Nacos returns.
+func (l *LiveHandler) recentSnapshot(r *http.Request, k render.PageKey, isEnough func(*state.Snapshot) bool) *state.Snapshot {
+	if s := l.Poller.LatestSnapshot(); s.Problem != nil {
+		l.Poller.RequestSubjects(k.PollSubjects()...)
+		return s
+	}
+	return l.Poller.RecentSnapshot(r.Context(), k.PollSubjects(), isEnough)
 }
 
 // ShowChannels shows the list of channels.
 func (l *LiveHandler) ShowChannels(w http.ResponseWriter, r *http.Request) {
 	k := newPageKey(r, render.PageChannels)
-	l.writePage(w, r, k, l.Poller.RecentSnapshot(r.Context(), k.PollSubjects(), nil), Layout{Title: l.Writer.Views(r).Text("channels.title"), NavEntry: render.PageChannels})
+	l.writePage(w, r, k, l.recentSnapshot(r, k, nil), Layout{Title: l.Writer.Views(r).Text("channels.title"), NavEntry: render.PageChannels})
 }
 
 // trafficTimeout is how long the page of a channel waits for the calls between services. Its buttons must
@@ -50,20 +61,20 @@ func (l *LiveHandler) ShowRelease(w http.ResponseWriter, r *http.Request) {
 	k := newPageKey(r, render.PageRelease)
 	k.Channel, k.Service = r.PathValue("channel"), r.PathValue("service")
 	isNew := state.StartedAfterTime(time.Now())
-	s := l.Poller.RecentSnapshot(r.Context(), k.PollSubjects(), func(s *state.Snapshot) bool {
+	s := l.recentSnapshot(r, k, func(s *state.Snapshot) bool {
 		c := s.Channel(k.Channel)
 		if c == nil {
 			return isNew(s) // an earlier round misses a channel that was just created
 		}
 		return c.Board != nil || !c.Problem.IsZero()
 	})
-	if !s.Traffic.IsReady() {
+	if s.Problem == nil && !s.Traffic.IsReady() {
 		ctx, cancel := context.WithTimeout(r.Context(), trafficTimeout)
 		defer cancel()
 		s = l.Poller.AwaitSnapshot(ctx, func(s *state.Snapshot) bool { return s.Traffic.IsReady() })
 	}
 	if s.Channel(k.Channel) == nil {
-		if s.Problem != nil {
+		if s.Problem != nil || s.StartedAt.IsZero() {
 			l.Writer.ShowErrorDetails(w, r, http.StatusBadGateway, Failure{Text: "error.nacos", Cause: s.Problem})
 			return
 		}
@@ -86,7 +97,7 @@ func (l *LiveHandler) ShowJobs(w http.ResponseWriter, r *http.Request) {
 // showList shows a page of the navigation when a snapshot has its data.
 func (l *LiveHandler) showList(w http.ResponseWriter, r *http.Request, page string, hasData func(*state.Snapshot) bool) {
 	k := newPageKey(r, page)
-	s := l.Poller.RecentSnapshot(r.Context(), k.PollSubjects(), hasData)
+	s := l.recentSnapshot(r, k, hasData)
 	l.writePage(w, r, k, s, Layout{Title: l.Writer.Views(r).Text(page + ".title"), NavEntry: page})
 }
 
@@ -111,7 +122,7 @@ func (l *LiveHandler) writePage(w http.ResponseWriter, r *http.Request, k render
 	if k.Service != "" {
 		q.Set("service", k.Service)
 	}
-	layout.StreamURL = "/live?" + q.Encode()
+	layout.UpdatesURL = UpdatesPath + "?" + q.Encode()
 	l.Writer.Show(w, r, http.StatusOK, "page-"+k.Page, livePageData{parts, k.Channel, k.Service, auth.UserFromRequest(r).MayOperateAnyChannel()}, layout)
 }
 

@@ -33,16 +33,21 @@ func (pw *Writer) Views(r *http.Request) *render.Views { return pw.views[i18n.Re
 
 // Layout is the data around the content of a page.
 type Layout struct {
-	Title           string
-	NavEntry        string // the selected entry of the navigation
-	Channel         string
-	MainContent     template.HTML
-	StreamURL       string // address of the live updates; "": there are none
-	User            string
-	Role            auth.Role
-	IsLoginDisabled bool
-	Theme           string
-	ReturnURL       string // address of this page, for links that return to it
+	Title              string
+	NavEntry           string // the selected entry of the navigation
+	Channel            string
+	MainContent        template.HTML
+	UpdatesURL         string // address of the live updates; "": there are none
+	ReloadsAfterOutage bool   // the page has no content, and loads again when Nacos is available
+	IsFormResult       bool   // the page answers a form
+	IsRefusal          bool   // the page replaces the one that the user has asked for
+	User               string
+	Role               auth.Role
+	RoleText           string
+	IsLoginDisabled    bool
+	StaticVersion      string
+	Theme              string
+	ReturnURL          string // address of this page, for links that return to it
 }
 
 // Show writes a page. It renders the template name with data and inserts the result into the
@@ -52,13 +57,36 @@ func (pw *Writer) Show(w http.ResponseWriter, r *http.Request, status int, name 
 	u := auth.UserFromRequest(r)
 	layout.MainContent = v.Render(name, data)
 	layout.User, layout.Role, layout.IsLoginDisabled, layout.Theme = u.Name, auth.RoleFromRequest(r), pw.isLoginDisabled, requestTheme(r)
-	layout.ReturnURL = "/"
-	if r.Method == http.MethodGet {
-		layout.ReturnURL = r.URL.RequestURI()
-	}
+	layout.RoleText, layout.StaticVersion = describeRole(v, u), staticVersion()
+	layout.ReturnURL, layout.IsFormResult = PagePath(r), r.Method == http.MethodPost
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
 	w.WriteHeader(status)
 	_, _ = w.Write([]byte(v.Render("layout", layout))) // the client may have disconnected
+}
+
+// PagePath returns the path of the page that a request belongs to. For a form, that is the page with the form.
+func PagePath(r *http.Request) string {
+	if r.Method != http.MethodPost {
+		return r.URL.RequestURI()
+	}
+	if from, err := url.Parse(r.Referer()); err == nil && from.Host == r.Host {
+		return SafeRedirectPath(from.RequestURI())
+	}
+	return "/"
+}
+
+// describeRole says what a user may do, and in which channels.
+func describeRole(v *render.Views, u auth.User) string {
+	if u.Role == auth.NoRole {
+		return ""
+	}
+	text := v.Text("role." + u.Role.String())
+	for _, g := range u.Grants {
+		if role, channels := g.Limited(); role > u.Role {
+			text = v.Text("role.limited", text, role.String(), strings.Join(channels, ", "))
+		}
+	}
+	return text
 }
 
 // WriteRefreshRedirect writes a page that loads another one. Unlike a redirect from another site, this makes

@@ -69,11 +69,29 @@ func findBlockers(c *state.Channel, now time.Time) (all []blocker) {
 			})
 		})...)
 	}
-	all = append(all, processBlockers(c.Doc.Name, processes)...)
+	all = append(all, processBlockers(c.Doc.Name, markReconnecting(c, processes))...)
 	if len(all) > 0 {
 		all[len(all)-1].OmittedCount += max(0, stored.Omitted-len(processes)+len(stored.Processes))
 	}
 	return all
+}
+
+// kindReconnecting is the kind of a blocker that rests on a missing report, just after an outage of Nacos.
+const kindReconnecting fleet.BlockerKind = "reconnecting"
+
+// markReconnecting returns the blockers with [kindReconnecting] where it applies. Their own kinds would advise the
+// operator to restart healthy processes, or to declare them dead.
+func markReconnecting(c *state.Channel, blockers []fleet.Blocker) []fleet.Blocker {
+	if !c.MayReconnect {
+		return blockers
+	}
+	blockers = slices.Clone(blockers)
+	for i, b := range blockers {
+		if slices.Contains([]fleet.BlockerKind{fleet.KindMissing, fleet.KindShort, fleet.KindDown, fleet.KindUnlisted}, b.Kind) {
+			blockers[i].Kind = kindReconnecting
+		}
+	}
+	return blockers
 }
 
 // storedBlockers returns what the runner of the channel's release waits for.
@@ -101,7 +119,7 @@ func describeZeroShare(z *sdk.Zero) message.Message {
 func releaseBlockers(c *state.Channel, rec *record.Record) (all []blocker) {
 	next := c.Timeline().Next.Command
 	isRunnerAdvised := next == string(record.Rollback) || next != "" && c.Board != nil && !c.Board.Unattended.IsZero()
-	if c.HasNoRunner && !isRunnerAdvised {
+	if c.HasNoRunner && !c.MayReconnect && !isRunnerAdvised {
 		b := blocker{Kind: "runner", Command: "bluegreen run " + rec.Channel, ResponsibleRole: responsibleShellUser}
 		if c.Board != nil && !c.Board.Unattended.IsZero() {
 			b.Details = []message.Message{c.Board.Unattended}

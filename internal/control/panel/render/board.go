@@ -205,7 +205,7 @@ func newConvergenceView(c *state.Channel) (out convergenceView) {
 	}
 	out = convergenceView{
 		HasData: true, Revision: b.Channel.Revision, ConvergedCount: b.Converged, ExpectedCount: b.Expected(),
-		Blockers: b.Holds, ReadError: b.Unreadable,
+		Blockers: markReconnecting(c, b.Holds), ReadError: b.Unreadable,
 	}
 	if out.ExpectedCount > 0 {
 		out.Percent = 100 * out.ConvergedCount / out.ExpectedCount

@@ -18,6 +18,7 @@ const (
 	PageRelease  = "release"
 	PageMessages = "messages"
 	PageJobs     = "jobs"
+	PageOutage   = "outage" // an error page that waits for Nacos
 )
 
 // PageKey identifies the content of a page. Viewers with the same key share the rendered page.
@@ -45,8 +46,10 @@ func (k PageKey) PollSubjects() []string {
 // RenderFragments renders the parts of a page that update by themselves. op is the last operation of the
 // page's channel, or nil.
 func (v *Views) RenderFragments(k PageKey, s *state.Snapshot, op *state.Operation) []live.Fragment {
-	top := v.renderFragment("problem", s.Problem)
+	top := v.renderFragment("problem", s)
 	switch k.Page {
+	case PageOutage:
+		return nil
 	case PageRelease:
 		c := s.Channel(k.Channel)
 		if c == nil {

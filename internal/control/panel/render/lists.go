@@ -15,6 +15,7 @@ import (
 // channelsView is the data of the list of channels, without its rows.
 type channelsView struct {
 	IsEmpty          bool
+	IsKnown          bool // the last round has read the channels
 	ActiveCount      int
 	WaitingCount     int // releases that wait for a user
 	InvalidDocuments []error
@@ -40,7 +41,7 @@ type channelRow struct {
 }
 
 func (v *Views) renderChannels(s *state.Snapshot) []live.Fragment {
-	data := channelsView{IsEmpty: len(s.Channels) == 0, InvalidDocuments: s.InvalidDocuments}
+	data := channelsView{IsEmpty: len(s.Channels) == 0, IsKnown: s.Problem == nil && !s.StartedAt.IsZero(), InvalidDocuments: s.InvalidDocuments}
 	rows := make([]channelRow, 0, len(s.Channels))
 	for _, c := range s.Channels {
 		n := v.newSummary(PageKey{}, c, nil)

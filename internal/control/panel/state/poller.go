@@ -51,6 +51,7 @@ type Poller struct {
 	histories     map[string]*channelHistory
 	backlogs      Backlogs
 	externalLoads ExternalLoads
+	outageEnd     time.Time // see [fleet.View.OutageEnd]
 
 	messages    *sourceCache[[]Subscription]
 	jobs        *sourceCache[[]status.Job]
@@ -87,6 +88,7 @@ func (p *Poller) Run(ctx context.Context, handle func(*Snapshot)) {
 		if ctx.Err() != nil {
 			return
 		}
+		p.markOutage(s)
 		p.mu.Lock()
 		p.lastSnapshot = s
 		close(p.snapshotUpdated)
@@ -109,11 +111,15 @@ func (p *Poller) currentInterval() time.Duration {
 	return IdlePollInterval
 }
 
-// RequestSubjects makes the poller read the subjects for the next subjectRequestTTL.
+// RequestSubjects makes the poller read the subjects for the next subjectRequestTTL. A new subject begins a
+// round.
 func (p *Poller) RequestSubjects(subjects ...string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, subject := range subjects {
+		if !time.Now().Before(p.subjectDeadlines[subject]) {
+			p.Wake()
+		}
 		p.subjectDeadlines[subject] = time.Now().Add(subjectRequestTTL)
 	}
 }

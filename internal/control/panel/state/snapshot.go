@@ -33,6 +33,7 @@ type Channel struct {
 	Doc               *sdk.Channel
 	Release           *record.Record // nil: the channel never had one
 	Board             *status.Board  // nil: the channel is idle and no page shows it
+	MayReconnect      bool           // Nacos has just returned, so a process or a runner without a report may be alive
 	LastDeployedColor sdk.Color      // see [manual.LastDeployedColor]; set only in a release without a plan
 	Shares            []ShareSample
 	Loads             []LoadSample

@@ -50,6 +50,7 @@ var (
 	titleOpen         = message.Declare("timeline.step.open", "register %s, without traffic")
 	titlePromote      = message.Declare("timeline.step.promote", "let %s take all kinds of messages and jobs")
 	titleAccept       = message.Declare("timeline.step.accept", "accept %s")
+	titleCheckGates   = message.Declare("timeline.step.check-gates", "check the gates for %s")
 	titleFullLoad     = message.Declare("timeline.step.full-load", "full load: watch %s with all requests")
 	titleLastWatch    = message.Declare("timeline.step.last-watch", "last watch: both colours have 50%%")
 	titleFinish       = message.Declare("timeline.step.finish", "end the release")

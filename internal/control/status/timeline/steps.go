@@ -152,6 +152,8 @@ func (a *account) titleOfWait(step plan.Step) message.Message {
 		return titleDeployByHand.New(color)
 	case a.plan.Verify.Manual:
 		return titleAccept.New(color)
+	case step.Hold == 0 && step.MaxHold == 0: // the runner adds the full load to the next step
+		return titleCheckGates.New(color)
 	default:
 		return titleFullLoad.New(color)
 	}

@@ -38,7 +38,7 @@ func (a *account) until(present Step, users Users) (message.Message, time.Durati
 	case present.IsAdded && (present.Took < present.Hold || !isBlocked):
 		return a.untilHoldEnds(a.withQuietWait(present), present.Took, users)
 	case isBlocked:
-		return untilUnblocked.New(fleet.Describe(a.Status.Holds[0])), 0
+		return untilUnblocked.New(fleet.Explain(a.Status.Holds[0])), 0
 	case step.IsLastToAbort() && isUntouched && a.rec.LongestWaitForRequests() > 0:
 		return a.untilHoldEnds(a.withQuietWait(Step{}), 0, users)
 	case step.Kind == plan.Close, step.Kind == plan.Withdraw:

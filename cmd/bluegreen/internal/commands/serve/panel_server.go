@@ -135,8 +135,7 @@ func (p *panelServer) wait(ctx context.Context) error {
 	}
 }
 
-// close closes the panel before its server, because open streams would keep the server from
-// shutting down.
+// close closes the panel before its server, because the server waits for requests that wait for an operation.
 func (p *panelServer) close() error {
 	p.handler.Close()
 	ctx, cancel := context.WithTimeout(context.Background(), connect.CloseTimeout)

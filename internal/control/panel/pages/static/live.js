@@ -53,32 +53,54 @@
     }
   };
 
-  // again reconnects after the server has refused the stream. If the user has to sign in again, the
-  // request for the page is redirected, and the browser follows the redirect.
-  const again = async (address) => {
-    const page = await fetch(location.href).catch(() => undefined);
-    if (page?.redirected) location.assign(page.url);
-    else follow(address);
+  // The least time between two polls, in milliseconds: of a hidden tab, after a failure, and of an error page.
+  const hiddenPause = 5000, failurePause = 1000, reloadPause = 3000;
+  const pollTimeout = 10000;
+
+  const showConnection = (isLost) => {
+    const sign = document.getElementById("live");
+    sign.textContent = isLost ? body.dataset.lost : body.dataset.liveSign;
+    sign.classList.toggle("lost", isLost);
   };
 
-  const follow = (address) => {
-    const sign = document.getElementById("live");
-    const stream = new EventSource(address);
-    stream.addEventListener("open", () => {
-      sign.textContent = body.dataset.liveSign;
-      sign.classList.remove("lost");
-    });
-    stream.addEventListener("error", () => {
-      sign.textContent = body.dataset.lost;
-      sign.classList.add("lost");
-      if (stream.readyState === EventSource.CLOSED) setTimeout(() => again(address), 5000);
-    });
-    stream.addEventListener("parts", (event) => {
-      JSON.parse(event.data).forEach(replace);
-      filters();
-    });
-    addEventListener("pagehide", () => stream.close(), { once: true });
-    addEventListener("pageshow", (event) => { if (event.persisted) location.reload(); }, { once: true });
+  // poll applies the changes of the page, and returns the time until the next poll. It returns
+  // undefined if the browser leaves the page.
+  const poll = async (address) => {
+    const answer = await fetch(address, { signal: AbortSignal.timeout(pollTimeout) });
+    if (answer.status === 401) {
+      location.assign(`/login?back=${encodeURIComponent(location.pathname + location.search)}`);
+      return undefined;
+    }
+    if (!answer.ok) throw new Error(answer.statusText);
+    const update = await answer.json();
+    if ("reloads" in body.dataset && !update.isOutage) {
+      location.reload();
+      return undefined;
+    }
+    address.searchParams.set("has", update.version);
+    update.parts?.forEach(replace);
+    filters();
+    showConnection(false);
+    return update.nextMilliseconds;
+  };
+
+  // wait ends after a time, or when the user switches to or from the tab.
+  const wait = (milliseconds) => new Promise((resolve) => {
+    setTimeout(resolve, document.hidden ? Math.max(milliseconds, hiddenPause) : milliseconds);
+    document.onvisibilitychange = resolve;
+  });
+
+  // follow keeps the page up to date. It uses short requests instead of a stream, because a browser
+  // opens at most six connections to a host for all its tabs.
+  const follow = async (address) => {
+    addEventListener("pageshow", (event) => { if (event.persisted) location.reload(); });
+    for (let pause = "reloads" in body.dataset ? reloadPause : 0; pause !== undefined;) {
+      await wait(pause);
+      pause = await poll(address).catch(() => {
+        showConnection(true);
+        return failurePause;
+      });
+    }
   };
 
   // pair copies the value of a slider to its number field, and the other way round.
@@ -89,5 +111,5 @@
     if (event.target.matches("input[data-filter]")) filter(event.target);
     if (event.target.matches("input[data-pair]")) pair(event.target);
   });
-  if (body.dataset.live) follow(body.dataset.live);
+  if (body.dataset.live) follow(new URL(body.dataset.live, location.href));
 })();

@@ -1,0 +1,46 @@
+package panel
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/chromedp/cdproto/emulation"
+
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
+)
+
+// awaitOnScreen waits until the user can see an element without scrolling.
+func (p *page) awaitOnScreen(id string) {
+	p.t.Helper()
+	p.awaitExpression(id+" is on the screen", `((box) => box && box.height > 0 && box.top >= 0 && box.bottom <= innerHeight && box.left >= 0 && box.right <= innerWidth)(`+
+		elementByTestID(id)+"?.getBoundingClientRect())")
+}
+
+// TestBadNightOnAPhone makes an error in a plan, aborts a release, rolls it back and finds its report, in Chinese.
+func TestBadNightOnAPhone(t *testing.T) {
+	e := newTestPanel(t)
+	p := e.openPage("/preferences?lang=zh&back=/channels/checkout/begin")
+	p.runActions(emulation.SetDeviceMetricsOverride(phoneWidth, phoneHeight, 1, false))
+	p.allowError("status of 422")
+	p.pastePlan(manualPlan + "colour: blue\n")
+	p.click("look")
+	p.awaitOnScreen("wrong")
+
+	e.startRelease(manualPlan)
+	p.visit("/channels/checkout")
+	p.awaitOperatorPromptOrEnd(0)
+	p.click("say-abort")
+	p.fillField("why", fmt.Sprintf("%0400d", 0)) // as long as a cause with its examples
+	p.click("go")
+	p.awaitExpression("the abort", statusExpression(record.Aborted))
+	p.awaitOnScreen("say-rollback")
+	p.saveScreenshot("aborted-zh-phone.png")
+	p.click("say-rollback")
+	p.click("go")
+	p.awaitExpression("the end of the rollback", statusExpression(record.GivenUp))
+
+	p.click("tab-history")
+	p.awaitExpression("no text of the table is hidden or squeezed", `((table) => table && table.scrollWidth <= table.parentElement.clientWidth &&
+		[...table.querySelectorAll("tbody td")].every((cell) => cell.clientWidth === 0 || cell.clientWidth > 200))(document.querySelector(".releases"))`)
+	p.saveScreenshot("history-zh-phone.png")
+}
