@@ -41,6 +41,6 @@ func TestBadNightOnAPhone(t *testing.T) {
 
 	p.click("tab-history")
 	p.awaitExpression("no text of the table is hidden or squeezed", `((table) => table && table.scrollWidth <= table.parentElement.clientWidth &&
-		[...table.querySelectorAll("tbody td")].every((cell) => cell.clientWidth === 0 || cell.clientWidth > 200))(document.querySelector(".releases"))`)
+		[...table.querySelectorAll("tbody td")].every((cell) => cell.clientWidth === 0 || cell.clientWidth > 200))(document.querySelector('[data-testid="releases"] table'))`)
 	p.saveScreenshot("history-zh-phone.png")
 }
