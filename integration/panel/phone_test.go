@@ -44,3 +44,25 @@ func TestBadNightOnAPhone(t *testing.T) {
 		[...table.querySelectorAll("tbody td")].every((cell) => cell.clientWidth === 0 || cell.clientWidth > 200))(document.querySelector('[data-testid="releases"] table'))`)
 	p.saveScreenshot("history-zh-phone.png")
 }
+
+// TestAbortedPageBeginsWithTheCost lets a gate abort a release. The first screen of a phone must have the cost and the
+// way back.
+func TestAbortedPageBeginsWithTheCost(t *testing.T) {
+	e := newTestPanel(t)
+	e.startRelease(manualPlan)
+	p := e.openPage("/channels/checkout")
+	p.runActions(emulation.SetDeviceMetricsOverride(phoneWidth, phoneHeight, 1, false))
+	for p.awaitOperatorPromptOrEnd(0); e.releaseRecord().State.At < 5; { // until the share is 10
+		seen := e.releaseRecord().Revision
+		p.click("say-promote")
+		p.click("go")
+		p.awaitOperatorPromptOrEnd(seen)
+	}
+	e.sendTraffic()
+	p.awaitExpression("the abort", statusExpression(record.Aborted))
+	p.awaitExpression("the first line has the cost, and is not green", `((line) => line.matches('[data-testid="users"]:not(.as-before, .healthy)') &&
+		/[1-9][\d,]* of [\d,]+ requests failed/.test(line.innerText))(document.querySelector("#now .what > :first-child"))`)
+	p.awaitOnScreen("users")
+	p.awaitOnScreen("say-rollback")
+	p.saveScreenshot("cost-en-phone.png")
+}

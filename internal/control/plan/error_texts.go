@@ -15,7 +15,7 @@ var (
 	textBadMetricFloor       = message.Declare("plan.bad-metric-floor", "%g is out of range (want 0 to 1)")
 	textBadMetricName        = message.Declare("plan.bad-metric-name", "%q is invalid or duplicate (want a unique name)")
 	textBadNacosVariable     = message.Declare("plan.bad-nacos-variable", "the key must begin with BLUE_GREEN_NACOS_, and the value must be the name of an environment variable")
-	textBadName              = message.Declare("plan.bad-name", "bad name %q (want %s)")
+	textBadName              = message.Declare("plan.bad-name", "bad name %q (want %v)")
 	textBadPanelURL          = message.Declare("plan.bad-panel-url", "invalid panel URL %q: want a URL such as https://release.example, of at most %d bytes")
 	textBadRatio             = message.Declare("plan.bad-ratio", "%g is out of range (want 1 to %d)")
 	textBadReceiverURL       = message.Declare("plan.bad-receiver-url", "%q is not an HTTP URL; urlFromEnv reads the URL from an environment variable")

@@ -7,6 +7,8 @@ import (
 	"regexp"
 	"slices"
 	"time"
+
+	"github.com/bluegreen-go/bluegreen/internal/input/value"
 )
 
 // Defaults of the fields of a [Gate].
@@ -177,7 +179,7 @@ func (p *Plan) validateGates(v *validationErrors) {
 	names := map[string]bool{}
 	for i := range p.Gates {
 		g, field := &p.Gates[i], fmt.Sprintf("gates[%d]", i)
-		v.require(gateNamePattern.MatchString(g.Name), field+".name", textBadName, g.Name, gateNamePattern)
+		v.require(gateNamePattern.MatchString(g.Name), field+".name", textBadName, g.Name, value.RuleOf(gateNamePattern))
 		v.require(!names[g.Name], field+".name", textDuplicateGate, g.Name)
 		v.require(g.Name != HeadroomName || g.Headroom != nil, field+".name", textReservedForHeadroom, g.Name)
 		v.require(g.Name != SplitName || g.Split != nil, field+".name", textReservedForSplit, g.Name)

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/input/value"
 	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -144,7 +145,7 @@ func (p *Plan) validateStages() error {
 	names, places := map[string]bool{}, map[message.Message]string{}
 	for i := range p.Stages {
 		s, field := &p.Stages[i], fmt.Sprintf("stages[%d]", i)
-		v.require(gateNamePattern.MatchString(s.Name), field+".name", textBadName, s.Name, gateNamePattern)
+		v.require(gateNamePattern.MatchString(s.Name), field+".name", textBadName, s.Name, value.RuleOf(gateNamePattern))
 		v.require(!names[s.Name], field+".name", textDuplicateStage, s.Name)
 		names[s.Name] = true
 		for variable, from := range s.Nacos.FromEnv {

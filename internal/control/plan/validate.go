@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/input/value"
 	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/rules/condition"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -36,7 +37,7 @@ func (p *Plan) Validate() error {
 	v.require(p.APIVersion == sdk.APIVersion, "apiVersion", textWrongAPIVersion, p.APIVersion, sdk.APIVersion)
 	v.require(p.Channel != "", "channel", textMissing)
 	v.require(p.Release != "", "release", textNeedsNameOrVersions)
-	v.require(p.Release == "" || releaseNamePattern.MatchString(p.Release), "release", textBadName, p.Release, releaseNamePattern)
+	v.require(p.Release == "" || releaseNamePattern.MatchString(p.Release), "release", textBadName, p.Release, value.RuleOf(releaseNamePattern))
 	v.require(p.First == sdk.Blue || p.First == sdk.Green, "first", textWantColor)
 	for name, n := range p.Replicas {
 		v.require(n >= 0 && replicaKeyPattern.MatchString(name), "replicas."+name, textBadReplicas)
