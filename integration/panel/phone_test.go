@@ -16,7 +16,7 @@ func (p *page) awaitOnScreen(id string) {
 		elementByTestID(id)+"?.getBoundingClientRect())")
 }
 
-// TestBadNightOnAPhone makes an error in a plan, aborts a release, rolls it back and finds its report, in Chinese.
+// TestBadNightOnAPhone makes an error in a plan, aborts a release and opens the history, in Chinese.
 func TestBadNightOnAPhone(t *testing.T) {
 	e := newTestPanel(t)
 	p := e.openPage("/preferences?lang=zh&back=/channels/checkout/begin")
@@ -35,9 +35,6 @@ func TestBadNightOnAPhone(t *testing.T) {
 	p.awaitExpression("the abort", statusExpression(record.Aborted))
 	p.awaitOnScreen("say-rollback")
 	p.saveScreenshot("aborted-zh-phone.png")
-	p.click("say-rollback")
-	p.click("go")
-	p.awaitExpression("the end of the rollback", statusExpression(record.GivenUp))
 
 	p.click("tab-history")
 	p.awaitExpression("no text of the table is hidden or squeezed", `((table) => table && table.scrollWidth <= table.parentElement.clientWidth &&

@@ -94,7 +94,7 @@
   // opens at most six connections to a host for all its tabs.
   const follow = async (address) => {
     addEventListener("pageshow", (event) => { if (event.persisted) location.reload(); });
-    for (let pause = "reloads" in body.dataset ? reloadPause : 0; pause !== undefined;) {
+    for (let pause = ("reloads" in body.dataset) ? reloadPause : 0; pause !== undefined;) {
       await wait(pause);
       pause = await poll(address).catch(() => {
         showConnection(true);
