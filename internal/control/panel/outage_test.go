@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/control/fleet"
+	"github.com/bluegreen-go/bluegreen/internal/control/panel/state"
 	"github.com/bluegreen-go/bluegreen/internal/test/memnet"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -91,5 +92,19 @@ func TestProcessesHaveTimeToReconnectAfterAnOutage(t *testing.T) {
 		time.Sleep(fleet.ReconnectTime)
 		e.awaitPoll()
 		wantContains(t, b.get("/channels/checkout"), "vanished", "agent dead")
+	})
+}
+
+func TestRunnerHasTimeForAHeartbeatAfterAnOutage(t *testing.T) {
+	withPanel(t, func(t *testing.T, e *testPanel, b *browser) {
+		e.beginRelease(nil)
+		e.setOutage(true)
+		time.Sleep(time.Minute)
+		e.setOutage(false)
+		if page := b.get("/channels/checkout"); strings.Contains(page, "bluegreen run ") {
+			t.Errorf("just after the outage, the page misses the runner\n%s", page)
+		}
+		time.Sleep(fleet.ReconnectTime + state.IdlePollInterval)
+		wantContains(t, b.get("/channels/checkout"), "bluegreen run checkout")
 	})
 }

@@ -119,7 +119,7 @@ func describeZeroShare(z *sdk.Zero) message.Message {
 func releaseBlockers(c *state.Channel, rec *record.Record) (all []blocker) {
 	next := c.Timeline().Next.Command
 	isRunnerAdvised := next == string(record.Rollback) || next != "" && c.Board != nil && !c.Board.Unattended.IsZero()
-	if c.HasNoRunner && !c.MayReconnect && !isRunnerAdvised {
+	if c.HasNoRunner && !isRunnerAdvised {
 		b := blocker{Kind: "runner", Command: "bluegreen run " + rec.Channel, ResponsibleRole: responsibleShellUser}
 		if c.Board != nil && !c.Board.Unattended.IsZero() {
 			b.Details = []message.Message{c.Board.Unattended}

@@ -120,9 +120,6 @@ func (v *Views) newSummary(k PageKey, c *state.Channel, op *state.Operation) sum
 	if t := c.Timeline(); t != nil {
 		v.fillFromTimeline(&n, c, t)
 		v.addButtons(&n, c.Release, t)
-		if c.MayReconnect && n.Next.Command == "run" { // the runner could not store its heartbeat
-			n.Next = timeline.Action{}
-		}
 		n.Cause, n.CauseText, n.IsSuspicion = cmp.Or(c.Release.Facts.Cause, t.Suspicion), t.CauseText, t.Suspicion != nil
 		for _, gap := range c.Release.Facts.Gaps {
 			n.Gaps = append(n.Gaps, gap.Text.Message)

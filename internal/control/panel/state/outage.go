@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/control/fleet"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 )
 
 // markOutage sets [Channel.MayReconnect] in a snapshot that is not published yet.
@@ -22,8 +23,26 @@ func (p *Poller) markOutage(s *Snapshot) {
 	}
 	s.Channels = slices.Clone(s.Channels)
 	for i, c := range s.Channels {
-		marked := *c // an earlier snapshot may have the same channel
-		marked.MayReconnect = true
-		s.Channels[i] = &marked
+		s.Channels[i] = c.afterOutage()
 	}
+}
+
+// afterOutage returns a copy of the channel with [Channel.MayReconnect]. The copy does not miss the runner, which
+// could not store its heartbeat in the outage.
+func (c *Channel) afterOutage() *Channel {
+	out := *c
+	out.MayReconnect, out.HasNoRunner = true, false
+	if c.Board == nil || !c.HasNoRunner {
+		return &out
+	}
+	board := *c.Board
+	if c.Problem.String() == board.Unattended.String() {
+		out.Problem = message.Message{}
+	}
+	board.Unattended, board.HasNoRunner = message.Message{}, false
+	if board.Timeline != nil {
+		board.Timeline = board.Timeline.WithRunner(c.Release)
+	}
+	out.Board = &board
+	return &out
 }

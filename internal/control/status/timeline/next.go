@@ -7,6 +7,13 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/message"
 )
 
+// WithRunner returns a copy of the timeline of rec, with the advice for a release that has a runner.
+func (t *Timeline) WithRunner(rec *record.Record) *Timeline {
+	out := *t
+	out.Next = nextAction(rec, t.Users, false)
+	return &out
+}
+
 // nextAction returns what an operator should do, or the zero Action. It reads nothing but the record and how users fare,
 // so that all displays agree. docs/emergency.md has the same table.
 func nextAction(rec *record.Record, users Users, isUnattended bool) Action {
