@@ -35,28 +35,28 @@ func TestDisplaysAgree(t *testing.T) {
 		want  []string
 	}{
 		"the code goes bad while the runner is dead": {
-			"kill-runner/90s@share-blue+50s bad:order-fails@share-blue+85s run@share-blue+130s",
+			"kill-runner@share-blue+50s bad:order-fails@share-blue+85s run@share-blue+130s",
 			[]string{momentOfRunner, momentOfFallback, momentOfAlert, momentOfFailures, momentOfAbort, momentOfEnd},
 		},
 		// The reports no longer have the outage when the second runner starts.
 		"an outage in a long hold, and another runner": {
-			"database:40/15s@share-blue+20s kill-runner/5s@share-blue+200s run@share-blue+202s abort@share-blue+230s",
+			"database:40/15s@share-blue+20s kill-runner@share-blue+200s run@share-blue+202s abort@share-blue+230s",
 			[]string{momentOfRunner, momentOfFailures, momentOfAbort, momentOfEnd},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := parse(t, "services=1 processes=1 rate=12 "+tt.story)
-			s.Plan, s.RecordsViews = "drain: {steps: [25]}\nramp: {steps: [50], hold: 10m}", true
+			s := parse(t, "services=1 processes=1 rate=12 no-witness=true "+tt.story)
+			s.Plan, s.FollowsAdvice, s.RecordsViews = "drain: {steps: [25]}\nramp: {steps: [50], hold: 10m}", true, true
 			r := tell(t, s, 1)
 			seen := map[string]int{}
 			for _, v := range r.Views {
-				m := newMoment(t, v)
+				m, hasFailed := newMoment(t, v), t.Failed()
 				m.checkCounts(r.Failures, seen)
 				if m.checkOneFigure(); v.IsSteady {
 					m.checkVerdict(seen)
 				}
-				if t.Failed() {
-					t.Fatalf("at %v:\n%s\n%s", v.At, v.Texts["status"], v.Texts["panel"])
+				if t.Failed() && !hasFailed {
+					t.Logf("first at %v:\n%s\n%s", v.At, v.Texts["status"], v.Texts["panel"])
 				}
 			}
 			checkChatAndApply(t, r)
@@ -93,7 +93,9 @@ func newMoment(t *testing.T, v world.View) *moment {
 	t.Helper()
 	m := &moment{View: v, t: t}
 	for name, into := range map[string]any{"status": &m.status, "get": &m.get, "report": &m.report, "releases": &m.releases} {
-		if text := v.Texts[name+" -o json"]; json.NewDecoder(strings.NewReader(text)).Decode(into) != nil {
+		text := v.Texts[name+" -o json"]
+		object := text[strings.Index(text, "\n{")+1:] // warnings may precede it
+		if json.NewDecoder(strings.NewReader(object)).Decode(into) != nil {
 			t.Fatalf("%s prints no JSON:\n%s", name, text)
 		}
 	}
@@ -188,7 +190,7 @@ func (m *moment) checkVerdict(seen map[string]int) {
 
 func (m *moment) checkVerdictOfRunner() {
 	stored := m.Stored.Health
-	if len(stored.Findings) == 0 && (m.status.Users.Suffer() || m.get.Users.Suffer()) { // the displays do not call such code healthy
+	if len(stored.Findings) == 0 && m.isHarmShown() { // the displays do not call such code healthy
 		return
 	}
 	for _, name := range append([]string{"controller"}, textDisplays...) {
@@ -200,7 +202,7 @@ func (m *moment) checkVerdictOfRunner() {
 }
 
 func (m *moment) checkFallback(seen map[string]int) {
-	if m.status.Users.Suffer() && len(m.status.Health.Findings) == 0 {
+	if m.isHarmShown() && len(m.status.Health.Findings) == 0 {
 		return
 	}
 	for _, name := range append([]string{"controller"}, textDisplays...) {
@@ -213,9 +215,14 @@ func (m *moment) checkFallback(seen map[string]int) {
 	}
 }
 
+// isHarmShown reports whether users suffer in a display. The panel has read the reports up to a second earlier than the others.
+func (m *moment) isHarmShown() bool {
+	return m.status.Users.Suffer() || m.get.Users.Suffer() || regexp.MustCompile(`Users: (possibly )?worse`).MatchString(m.Texts["panel"])
+}
+
 func (m *moment) wantSource(want timeline.Source) {
 	if m.status.JudgedBy != want || m.get.JudgedBy != want {
-		m.t.Fatalf("at %v: status has a verdict by %q, and get by %q; want %q\n%s", m.At, m.status.JudgedBy, m.get.JudgedBy, want, m.Texts["status"])
+		m.t.Errorf("at %v: status has a verdict by %q, and get by %q; want %q\n%s", m.At, m.status.JudgedBy, m.get.JudgedBy, want, m.Texts["status"])
 	}
 }
 
