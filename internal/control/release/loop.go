@@ -279,6 +279,8 @@ func (s *session) storeResult(ctx context.Context, result steps.Result) error {
 	s.AddFacts(ctx, rec, in)
 	rec.RecordResults(s.observer.Verdict().Health)
 	rec.RecordSuspicions(s.suspicions.Found)
+	last := s.Lease.MeasurementOf(rec)
+	rec.RecordResultsAtStop(last.Health, last.Revision)
 	if in == record.GateBad || in == record.Ask {
 		rec.RecordCause(s.counts, s.observer.Verdict().Health)
 	}

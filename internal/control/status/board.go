@@ -130,6 +130,7 @@ func (w *Watcher) readRelease(ctx context.Context, b *Board) (runners release.At
 	if runners, err = w.runner.ReadAttendance(ctx, rec); err != nil {
 		return runners, err
 	}
+	rec.RecordResultsAtStop(runners.Measurement.Health, runners.Measurement.Revision)
 	b.Release, b.HasNoRunner = rec, runners.HasNoRunner
 	b.WaitsFor, b.WaitLeft = runners.Wait, runners.WaitLeft.Round(time.Second)
 	if runners.Problem != nil {

@@ -76,8 +76,11 @@ type moment struct {
 
 	t           *testing.T
 	status, get boardJSON
-	report      struct{ Users timeline.Users }
 	releases    []struct{ Failed int }
+	report      struct {
+		Users    timeline.Users
+		Services struct{ Rows []struct{ Calls int } }
+	}
 }
 
 type boardJSON struct {
@@ -142,6 +145,9 @@ func (m *moment) checkCounts(failures []time.Time, seen map[string]int) {
 	}
 	if m.IsSteady && m.Record.State.Status == record.Aborted {
 		seen[momentOfAbort]++
+		if rows := m.report.Services.Rows; len(rows) != 1 || rows[0].Calls < 100 {
+			m.t.Errorf("got the services %+v after an abort, want the calls of the whole hold", rows)
+		}
 		if state := m.status.Users.State; state == timeline.AsBefore || !failedInRelease.MatchString(m.Texts["panel"]) {
 			m.t.Errorf("got the state %q of the users after an abort, want its cost", state)
 		}

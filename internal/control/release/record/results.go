@@ -38,6 +38,31 @@ func (r *Record) Results(h *verdict.Health) map[string]Result {
 	if h == nil || h.New != r.First() || r.State.isGoingBack() {
 		return r.train.Results
 	}
+	return resultsOf(h)
+}
+
+// ResultsForDisplay is like [Record.Results], but prefers those of [Record.RecordResultsAtStop].
+func (r *Record) ResultsForDisplay(h *verdict.Health) map[string]Result {
+	if r.train.ResultsAtStop != nil && r.State.isGoingBack() {
+		return r.train.ResultsAtStop
+	}
+	return r.Results(h)
+}
+
+// RecordResultsAtStop keeps the results of the last verdict before an operator has turned the release back. That input
+// stores no verdict, so the record has only the one from the beginning of the step. No decision uses these results.
+// revision is that of the release when the runner judged; h may be nil.
+func (r *Record) RecordResultsAtStop(h *verdict.Health, revision int64) {
+	next := slices.IndexFunc(r.Log, func(c Change) bool { return c.Revision > revision })
+	switch {
+	case !r.State.isGoingBack():
+		r.train.ResultsAtStop = nil
+	case h != nil && h.New == r.First() && next >= 0 && (r.Log[next].Input == Abort || r.Log[next].Input == Rollback):
+		r.train.ResultsAtStop = limitOperations(resultsOf(h))
+	}
+}
+
+func resultsOf(h *verdict.Health) map[string]Result {
 	results := map[string]Result{}
 	_, callers := h.Others()
 	for service, state := range h.Services {

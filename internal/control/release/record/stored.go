@@ -124,6 +124,8 @@ func (r *Record) Render() (string, error) {
 	for {
 		text, err := r.renderWhole()
 		switch isLarge := len(text) > documents.MaxStoredBytes || errors.Is(err, sdk.ErrTooLarge); {
+		case isLarge && r.train.ResultsAtStop != nil:
+			r.train.ResultsAtStop = nil
 		case isLarge && len(r.train.Texts) > 0:
 			r.train.Texts = r.train.Texts[len(r.train.Texts)/2+1:]
 		case len(text) > documents.MaxStoredBytes && len(r.Log) > maxLogEntries/4:

@@ -24,6 +24,8 @@ type train struct {
 	Patched map[string]string `yaml:"patched,omitempty"`
 	// Results has the last verdict on each service with the new code.
 	Results map[string]Result `yaml:"results,flow,omitempty"`
+	// ResultsAtStop replaces Results in displays; see [Record.RecordResultsAtStop].
+	ResultsAtStop map[string]Result `yaml:"resultsAtStop,flow,omitempty"`
 	// Earlier has what the replaced releases have shown of the services that keep their new version.
 	Earlier map[string]ramp.Evidence `yaml:"earlier,flow,omitempty"`
 	// Suspicions has the last suspicions of the gate health.

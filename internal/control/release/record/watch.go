@@ -217,14 +217,14 @@ func (r *Record) finalVerdict() message.Message {
 	return r.watch.Summary(LastVerdictIn(r.Log[ended+1:]).Whole()) // a rollback does not repeat the summary of the release
 }
 
-// LastVerdictIn returns the last verdict in a log on the code that is deployed at its end. Good news from before a
-// witness, an abort or a rollback is outdated, so the result is zero then.
+// LastVerdictIn returns the last verdict in a log on the code that is deployed at its end. Good news or a lack of
+// evidence from before a witness, an abort or a rollback is outdated, so the result is zero then.
 func LastVerdictIn(log []Change) message.Message {
 	isInDoubt := false
 	for i, c := range slices.Backward(log) {
 		isInDoubt = isInDoubt || slices.Contains([]Input{Witness, Abort, Rollback}, c.Input) || c.Event.Kind == response.Stopped || c.Event.Cause == response.Processes
 		switch {
-		case isInDoubt && (c.HealthState == verdict.Healthy || c.Status == Completed):
+		case isInDoubt && (c.HealthState == verdict.Healthy || c.HealthState == verdict.NoEvidence || c.Status == Completed):
 			return message.Message{}
 		case !c.Health.IsZero():
 			return c.Health

@@ -45,7 +45,7 @@ func (a *account) services(health *verdict.Health, users Users) (table Services)
 	}
 	wrong := wrongVersions(&rec, late, a.Reports)
 	blamesLate := isOverdue(&rec, late, a.Reports, a.Now)
-	results := rec.Results(health)
+	results := rec.ResultsForDisplay(health)
 	// Two colours that fail alike pass their comparison, and a rollback or a witness outdates good news.
 	hasNoVerdict := health == nil && rec.LastVerdict().IsZero()
 	isInDoubt := users.Suffer() || hasNoVerdict || rec.State.IsRollback()
