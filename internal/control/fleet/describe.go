@@ -10,7 +10,7 @@ import (
 var (
 	textSubjectAndDetail = message.Declare("blocker.about", "%s %s")
 	textMoreBlockers     = message.Declare("blocker.more", "and %d more")
-	textNotUpdated        = message.Declare("blocker.not-updated", "%s on %s has not updated its instance lists, consumer groups or jobs yet (%v)")
+	textNotUpdated       = message.Declare("blocker.not-updated", "%s on %s has not updated its instance lists, consumer groups or jobs yet (%v)")
 	textNoReport         = message.Declare("blocker.no-report", "%s on %s sends no report: %v")
 )
 
@@ -56,7 +56,7 @@ func SummarizeBriefly(blockers []Blocker) string {
 	return message.Join(parts...).String()
 }
 
-// Explain is like [Describe], for a text that stands alone. It replaces the kinds that need the manual by a sentence.
+// Explain is like [DescribeBriefly], for a text that stands alone. It replaces the kinds that need the manual by a sentence.
 func Explain(b Blocker) message.Message {
 	subject, host := b.Service, fmt.Sprintf("%s:%d", b.Host, b.PID)
 	if b.Color != sdk.Neutral {
@@ -69,7 +69,7 @@ func Explain(b Blocker) message.Message {
 	case b.Kind == KindMissing:
 		return textNoReport.New(subject, host, b.Detail)
 	}
-	return Describe(b)
+	return DescribeBriefly(b)
 }
 
 // DescribeEach returns the texts of the first blockers, and then the number of the others.

@@ -34,7 +34,7 @@ func TestButtonsMatchLegalInputs(t *testing.T) {
 			for _, status := range statuses {
 				rec := e.changeReleaseState(rec, func(s *record.State) { *s = record.State{Status: status, At: at, Was: record.Running} })
 				var want, got []string
-				for _, in := range rec.Legal() {
+				for _, in := range record.Offered(rec.Legal()) {
 					want = append(want, string(in))
 					seen[string(in)] = true
 				}
@@ -49,7 +49,7 @@ func TestButtonsMatchLegalInputs(t *testing.T) {
 				}
 			}
 		}
-		if len(seen) != len(record.OperatorInputs) {
+		if len(seen) != len(record.Offered(record.OperatorInputs)) {
 			t.Errorf("only %v were tried", seen)
 		}
 	})

@@ -61,7 +61,7 @@ func (r *Runner) Submit(ctx context.Context, channel string, in record.Input, wh
 // prepareInput returns an error if the release does not accept an input. It writes nothing.
 func (r *Runner) prepareInput(ctx context.Context, rec *record.Record, in record.Input) error {
 	if err := rec.CheckInput(in, nil); err != nil {
-		return withPossibleCommands(err, rec.Channel, r.Possible(ctx, rec))
+		return withPossibleCommands(err, rec.Channel, record.Offered(r.Possible(ctx, rec)))
 	}
 	switch in {
 	case record.Abort:

@@ -87,7 +87,7 @@ func Of(rec *record.Record, in Input) *Timeline {
 		t.Traffic = describeTraffic(rec, in.Status)
 	}
 	t.Next = nextAction(rec, users, in.IsUnattended)
-	t.offersFix = rec.State.Status == record.Aborted && rec.ParsedPlan().Deploy.Controller == nil // a controller needs no command
+	t.fixCommand = fixCommand(rec)
 	for _, command := range record.Offered(record.Possible(rec, in.Status)) {
 		if string(command) != t.Next.Command {
 			t.Others = append(t.Others, string(command))

@@ -180,8 +180,19 @@ func describeLastChance(p *plan.Plan, awaitsPromote bool) message.Message {
 // Advice returns the next action as a text, and the further commands that a text offers. An abort has two ways on: the
 // next action, and a fix.
 func (t *Timeline) Advice(channel string) (text string, others []string) {
-	if text = t.Next.Text(channel); t.offersFix && text != "" {
-		return text + "; to release a fix: bluegreen apply --replace FILE", nil
+	if text = t.Next.Text(channel); t.fixCommand != "" && text != "" {
+		return text + "; to release a fix: " + t.fixCommand, nil
 	}
 	return text, t.Others
+}
+
+// fixCommand returns the command that releases a fix after an abort, or "". A controller needs no command.
+func fixCommand(rec *record.Record) string {
+	switch deploy := rec.ParsedPlan().Deploy; {
+	case rec.State.Status != record.Aborted || deploy.Controller != nil:
+		return ""
+	case len(deploy.Versions) > 0:
+		return "bluegreen apply --replace FILE --set SERVICE=VERSION"
+	}
+	return "bluegreen apply --replace FILE"
 }

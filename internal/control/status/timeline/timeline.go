@@ -91,7 +91,7 @@ type Timeline struct {
 	// Events has the history, oldest first.
 	Events []Event
 
-	offersFix bool
+	fixCommand string
 }
 
 // Present returns the step that is in progress or has stopped, and false if there is none.
