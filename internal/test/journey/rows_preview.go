@@ -26,8 +26,8 @@ const (
 	pushTime = 2 * time.Second
 )
 
-// branchCommand matches the lines of the page that start a process in a lane.
-var branchCommand = regexp.MustCompile(`^BLUE_GREEN_LANE=(\S+) BLUE_GREEN_VERSION=(\S+) \./(\S+) &$`)
+// branchCommand matches the lines of the page that start a process in a lane. The journey needs no container for it.
+var branchCommand = regexp.MustCompile(`^docker run .* -e BLUE_GREEN_LANE=(\S+) -e BLUE_GREEN_VERSION=(\S+) (\w+):\S+$`)
 
 // previewRow types the guide to previews. Clients without a tenant and three tenants send requests all the time.
 func previewRow() Row {
