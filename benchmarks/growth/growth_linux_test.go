@@ -113,8 +113,12 @@ func checkGrowth(t *testing.T, name string, few, many cost) {
 	if many.requests > maxRequestGrowth*few.requests {
 		t.Errorf("%s: %d requests have become %d, want at most %d times as many", name, few.requests, many.requests, maxRequestGrowth)
 	}
-	if many.connections > 2*few.connections+1 { // a client may reconnect
-		t.Errorf("%s: %d connections have become %d, want about as many", name, few.connections, many.connections)
+	maxConnections := 2*few.connections + 1 // a client may reconnect
+	if name == "`explain shop`" {           // it connects to the registry for each service of the channel
+		maxConnections = maxRequestGrowth * few.connections
+	}
+	if many.connections > maxConnections {
+		t.Errorf("%s: %d connections have become %d, want at most %d", name, few.connections, many.connections, maxConnections)
 	}
 	if benchmarks.InFull() && many.cpu > maxCPUGrowth*few.cpu {
 		t.Errorf("%s: %s of CPU time have become %s, want at most %d times as much", name, few.cpu, many.cpu, maxCPUGrowth)
