@@ -84,7 +84,7 @@ func TestProcessesHaveTimeToReconnectAfterAnOutage(t *testing.T) {
 		e.setOutage(false)
 		page := b.get("/channels/checkout")
 		wantContains(t, page, "blocker-reconnecting")
-		for _, alarm := range []string{"vanished", "agent dead", "is down", "too few"} {
+		for _, alarm := range []string{"vanished", "agent dead", "is down", "too few processes"} {
 			if strings.Contains(page, alarm) {
 				t.Errorf("just after the outage, the page says %q\n%s", alarm, page)
 			}

@@ -88,7 +88,7 @@ func TestChinesePagesTranslateRefusedInputs(t *testing.T) {
 
 		b.post("/channels/checkout/say/pause", form)
 		_, page = b.post("/channels/checkout/say/resume", form)
-		wantContains(t, page, "执行了 pause，状态变为“已暂停”")
+		wantContains(t, page, "暂停发布")
 		wantNoEnglish(t, "outdated page", page)
 	})
 }

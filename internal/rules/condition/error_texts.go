@@ -18,7 +18,7 @@ var (
 	textNotNumber        = message.Declare("rules.number", "%q is not a number")
 	textNotVersion       = message.Declare("rules.version-value", "%q is not a version such as 2.3.0")
 	textBadNetwork       = message.Declare("rules.network", "%s has bits set beyond its prefix length: want %s")
-	textBadName          = message.Declare("document.bad-name", "bad name %q: %v (want %s)")
+	textBadName          = message.Declare("document.bad-name", "bad name %q: %v (want %v)")
 	textListComment      = message.Declare("rules.list-comment.v2", "%w: line %d: an id must not contain #; to start a comment, put a space before the #")
 	textSizeAndLimit     = message.Declare("rules.bytes.v2", "%w: %d bytes (limit %d)")
 	textListLongID       = message.Declare("rules.list-long-id.v2", "%w: line %d: the id is %d bytes long (limit %d)")

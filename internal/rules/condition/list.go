@@ -60,7 +60,7 @@ var listNamePattern = regexp.MustCompile(`^[a-z0-9][a-z0-9._-]{0,63}$`)
 
 func checkName(s string) error {
 	if !listNamePattern.MatchString(s) {
-		return textBadName.NewError(s, value.FlawOf(s, listNamePattern), listNamePattern)
+		return textBadName.NewError(s, value.FlawOf(s, listNamePattern), value.RuleOf(listNamePattern))
 	}
 	return nil
 }

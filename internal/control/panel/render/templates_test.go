@@ -1,9 +1,9 @@
 package render
 
 import (
-	"io"
 	"testing"
 
+	"github.com/bluegreen-go/bluegreen/internal/control/panel/state"
 	"github.com/bluegreen-go/bluegreen/internal/control/preflight/difference"
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/control/status/timeline"
@@ -16,7 +16,7 @@ func TestAllBranchesOfTemplatesFitTheirData(t *testing.T) {
 		t.Fatal(err)
 	}
 	templatetest.Check(t, views["en"].Templates, map[string]any{
-		"problem": io.EOF, "abort": summaryView{}, "now": tableData[summaryView]{}, "now-row": &timeline.Timeline{}, "times": &record.StepTime{}, "differences": []difference.Difference{},
+		"problem": &state.Snapshot{}, "abort": summaryView{}, "now": tableData[summaryView]{}, "now-row": &timeline.Timeline{}, "times": &record.StepTime{}, "differences": []difference.Difference{},
 		"versions": tableData[ServicesView]{}, "versions-row": serviceRow{}, "steps": []phaseView{}, "compare": compareView{}, "gates": gatesView{}, "converged": convergenceView{}, "calls": callsView{}, "log": []timeline.Event{},
 		"board": tableData[boardView]{}, "board-row": boardRow{}, "channels": tableData[channelsView]{}, "channels-row": channelRow{},
 		"messages": tableData[sourceView]{}, "messages-row": subscriptionRow{}, "jobs": tableData[sourceView]{}, "jobs-row": jobRow{},

@@ -2,13 +2,12 @@ package timeline
 
 import (
 	"testing"
-	"time"
 )
 
 func TestStepsHaveTheFullLoadOnce(t *testing.T) {
 	for _, verify := range []string{"", "verify: {hold: 1m}", "verify: {hold: 0s}", "verify: {hold: auto}", "verify: {manual: true}"} {
 		count := 0
-		for _, s := range Of(begin(t, tutorial+"\n"+verify).Record, Input{Now: time.Now()}).Steps {
+		for _, s := range Preview(begin(t, tutorial+"\n"+verify).ParsedPlan(), Input{Traffic: map[string]float64{"order": 20}}).Steps {
 			if s.Title.Code() == titleFullLoad.Code {
 				count++
 			}
