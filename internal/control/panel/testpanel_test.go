@@ -164,7 +164,7 @@ func (e *testPanel) changeReleaseState(rec *record.Record, change func(*record.S
 		change(&rec.State)
 		rec.Code = rec.Machine().Code(rec.State)
 	}
-	text, err := sdk.Render(rec)
+	text, err := rec.Render()
 	if err != nil {
 		e.t.Fatal(err)
 	}

@@ -124,7 +124,7 @@ func (rows versionRows) collect(versionOf func(versionRow) string) map[string]st
 
 // amendRecord returns a copy of the record whose text has other versions. Its ParsedPlan keeps the old ones.
 func amendRecord(last *record.Record, versions map[string]string) (*record.Record, error) {
-	text, err := withVersions(last.Plan, versions)
+	text, err := withVersions(withReleaseName(last.Plan, last.Release()), versions) // a derived name would change with them
 	if err != nil {
 		return nil, err
 	}
