@@ -145,7 +145,7 @@ func (c *company) countNewClients() {
 
 func await(t *testing.T, what string, isDone func() bool) {
 	t.Helper()
-	for deadline := time.Now().Add(5 * time.Minute); !isDone(); time.Sleep(500 * time.Millisecond) {
+	for deadline := time.Now().Add(5 * time.Minute); !isDone(); time.Sleep(500 * time.Millisecond) { // real clock: real processes
 		if time.Now().After(deadline) {
 			t.Fatalf("timed out waiting for %s", what)
 		}

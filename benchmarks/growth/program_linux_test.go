@@ -132,7 +132,7 @@ func (s *server) loadAfter(t *testing.T, pause time.Duration, isComplete func(bo
 	await(t, "a complete response of "+s.url, func() (isDone bool) {
 		c = s.measure(func() time.Duration {
 			before := s.cpuTime(t)
-			time.Sleep(pause)
+			time.Sleep(pause) // real clock: the exporter reuses a reading for some seconds
 			body, err := s.load(t)
 			isDone = err == nil && isComplete(body)
 			return s.cpuTime(t) - before

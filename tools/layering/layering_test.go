@@ -152,7 +152,7 @@ var importRules = []importRule{
 		violatingExample: pkg{path: "/internal/control/store/documents", deps: []string{"/internal/control/store"}},
 	},
 	{
-		name: "retests and statistics know no other package of control", packages: []string{"/internal/control/verdict/retest", "/internal/control/verdict/stats"}, allowedDeps: []string{"/sdk"},
+		name: "retests, findings and statistics know no other package of the engine", packages: engine("verdict/retest", "verdict/finding", "verdict/stats"), allowedDeps: []string{"/sdk"},
 		reason:           "the verdict and the response share them",
 		violatingExample: pkg{path: "/internal/control/verdict/retest", deps: []string{"/internal/control/verdict"}},
 	},

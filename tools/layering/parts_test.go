@@ -13,9 +13,9 @@ type layers struct {
 }
 
 var verdictLayers = layers{"/internal/control/verdict/", [][]string{
-	{"stats", "retest", "promquery"},
+	{"stats", "promquery"},
 	{"aggregate", "finding", "cause"},
-	{"reference", "baseline"},
+	{"reference", "baseline", "retest"},
 	{"compare", "measure"},
 	{"explain"},
 	{"decide"},

@@ -195,7 +195,7 @@ func readDeclaration(node ast.Node, info *types.Info) *declaration {
 				d.sleepPositions = append(d.sleepPositions, n.Pos())
 			}
 		case *ast.SelectorExpr:
-			d.usesFakeTime = d.usesFakeTime || isSelector(n, "synctest", "Test") || isSelector(n, "memnet", "Test")
+			d.usesFakeTime = d.usesFakeTime || isSelector(n, "synctest", "Test") || isSelector(n, "memnet", "Test") || isSelector(n, "world", "RunStored")
 			d.isMarked = d.isMarked || isSelector(n, "tier", "Processes")
 			d.isSlow = d.isSlow || slices.Contains(slowSelectors, types.ExprString(n))
 			if isSelector(n, "time", "Sleep") {

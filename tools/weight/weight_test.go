@@ -53,7 +53,7 @@ func TestLinkedModules(t *testing.T) {
 // module's root package is ".".
 func listPublicPackages(t *testing.T) (packages []string) {
 	t.Helper()
-	cmd := exec.Command("go", "list", "-f", "{{if ne .Name \"main\"}}{{.ImportPath}}{{end}}", "./...")
+	cmd := exec.Command("go", "list", "-f", "{{if and .GoFiles (ne .Name \"main\")}}{{.ImportPath}}{{end}}", "./...")
 	cmd.Dir = repositoryRoot
 	for path := range strings.FieldsSeq(runCommand(t, cmd)) {
 		if path = strings.TrimPrefix(path, modulePath+"/"); path == modulePath {
