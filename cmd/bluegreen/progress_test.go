@@ -42,6 +42,7 @@ func (s slowReports) Agents(ctx context.Context) ([]sdk.Report, error) {
 
 func TestProgressDoesNotBlameNacosThatAnswers(t *testing.T) {
 	withCLI(t, func(t *testing.T, d *testCLI) {
+		<-time.After(time.Minute) // the first reports have a random delay
 		d.adaptConnection = func(c *connect.Connection) { c.Backend = slowReports{d.backend} }
 		if _, _, log := d.run("lint"); !strings.HasPrefix(log, "… reading ") || strings.Contains(log, "Nacos") {
 			t.Errorf("got %q, want progress that does not name Nacos", log)

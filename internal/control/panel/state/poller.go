@@ -84,6 +84,10 @@ func (p *Poller) Wake() { p.wakeUp.Notify() }
 func (p *Poller) Run(ctx context.Context, handle func(*Snapshot)) {
 	defer p.sourceCalls.Wait()
 	for {
+		select {
+		case <-p.wakeUp: // this round serves it
+		default:
+		}
 		s := p.Poll(ctx)
 		if ctx.Err() != nil {
 			return
