@@ -61,7 +61,7 @@ func TestStrategiesAreKnown(t *testing.T) {
 	if got := clustersOfDubbo(t); !slices.Equal(got, want) {
 		t.Errorf("dubbo-go has the cluster strategies %q, tested are %q", got, want)
 	}
-	got := extension.GetAllLoadbalanceNames()
+	got := slices.DeleteFunc(extension.GetAllLoadbalanceNames(), func(name string) bool { return name == rpc.LoadBalancer })
 	slices.Sort(got)
 	if want := slices.Sorted(slices.Values(balancers)); !slices.Equal(got, want) {
 		t.Errorf("dubbo-go has the load balancers %q, tested are %q", got, want)

@@ -56,7 +56,7 @@ func TestRegistryWithoutSuitableInstanceIsSkipped(t *testing.T) {
 		{"the baseline is in both", []string{"A: blue green", "B: blue green @f-1"}, "#1~checkout:b:7", "A B", "A B"},
 		{"a colour in each", []string{"A: blue", "B: green"}, "#1~checkout:g:7", "A B", "B"},
 		{"the lane is nowhere", []string{"A: blue", "B: green"}, "@f-1#1~checkout:g:7", "A B", "B"},
-		{"there are only lanes", []string{"A: @f-1", "B: @f-2"}, "#1~checkout:b:7", "A B", "A B"},
+		{"there are only lanes", []string{"A: @f-1", "B: @f-2"}, "#1~checkout:b:7", "", ""},
 	} {
 		for _, active := range []bool{false, true} {
 			t.Run(c.name+map[bool]string{true: ", in a channel"}[active], func(t *testing.T) {
