@@ -22,7 +22,8 @@ func slowerByAFifth(c world.Call) (e world.Effect) {
 }
 
 func TestGateSeesWhatClientsGet(t *testing.T) {
-	const hangs = `worse: stock: callers cancelled .*; failures propagated by the callers order, gateway`
+	// The gateway is named only if its own evidence suffices at the time of the abort. It is never blamed.
+	const hangs = `worse: stock: callers cancelled [^;]*; failures propagated by the callers order(, gateway)?$`
 	for name, c := range map[string]struct {
 		story, expect string
 		code          func(world.Call) world.Effect
