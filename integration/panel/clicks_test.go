@@ -157,6 +157,6 @@ func TestManualReleaseWithoutPlan(t *testing.T) {
 	p.clickAndConfirm("open-green")
 	p.setShareWithSlider(kb.Home+strings.Repeat(kb.PageUp, 5), "50")
 	p.clickAndConfirm("finish")
-	p.awaitExpression("the release is over", `document.querySelector("#now.none") && `+elementByTestID("operation")+`?.innerText.includes("done")`)
+	p.awaitExpression("the release is over", elementByTestID("status")+`?.innerText === "finished by hand" && `+elementByTestID("operation")+`?.innerText.includes("done")`)
 	e.checkReleaseFinished()
 }

@@ -37,14 +37,17 @@ func TestChannelAdminReleasesOtherVersions(t *testing.T) {
 	p.signIn(secret)
 	p.awaitExpression("the rows", elementByTestID("version-rows"))
 	p.allowError("status of 422")
-	for _, lang := range []string{"zh", "en"} {
+	for _, lang := range []string{"en", "zh"} {
 		p.visit("/preferences?lang=" + lang + "&back=/channels/checkout/begin")
 		p.checkLayouts("versions", lang)
-		p.fillField("version-payment", "1.10 beta")
-		p.click("begin")
-		p.awaitExpression("the version is refused", elementByTestID("bad-version"))
-		p.checkLayouts("versions-refused", lang)
 	}
+	p.fillField("version-payment", "1.10 beta")
+	p.click("begin")
+	p.awaitExpression("the version is refused", elementByTestID("bad-version"))
+	p.checkLayouts("versions-refused", "zh")
+	p.visit("/preferences?lang=en&back=/channels/checkout/begin")
+	p.awaitExpression("the typed version is kept, and refused", elementByTestID("bad-version")+` && `+elementByTestID("version-payment")+`.value === "1.10 beta"`)
+	p.checkLayouts("versions-refused", "en")
 	p.eval(elementByTestID("version-order")+`.value = ""; `+elementByTestID("version-payment")+`.value = ""`, nil)
 	p.fillField("version-payment", "1.10")
 	p.click("look")
