@@ -56,7 +56,7 @@ func (c Client) Do(req *http.Request) (Response, error) {
 	}
 	maps.Copy(req.Header, c.Header)
 	req.Close = true            // HTTP/2 would keep using a connection that has died in silence
-	resp, err := client.Do(req) //nolint:gosec // the URL comes from the plan of an operator
+	resp, err := client.Do(req) //nolint:gosec,nolintlint // the URL comes from the plan of an operator; gosec does not always report it
 	if err != nil {
 		return Response{}, WithoutURL(err)
 	}

@@ -30,5 +30,4 @@ var (
 	textSameVersions        = message.Declare("run.same-versions", "channel %s: %w: the services already have these versions")
 	textStopBeforeReplace   = message.Declare("run.stop-before-replace", "channel %s: %w: %s is %s; pause or abort it before you replace it")
 	textRunnerReplaced      = message.Declare("obstacle.runner-replaced", "release %s was replaced by %s, so this runner ends")
-	textChannelDetail       = message.Declare("prefix.channel-detail", "channel %s: %w: %s")
 )

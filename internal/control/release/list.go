@@ -55,7 +55,7 @@ func withLastRelease(last *record.Record, earlier []archiveEntry) []archiveEntry
 func (r *Runner) addMissingDetails(ctx context.Context, entries []archiveEntry) {
 	var lacking []*archiveEntry
 	for i := range entries {
-		if e := &entries[i]; e.Details.IsZero() && e.Slot != noSlot && len(lacking) < maxKeptReleases {
+		if e := &entries[i]; e.IsZero() && e.Slot != noSlot && len(lacking) < maxKeptReleases {
 			lacking = append(lacking, e)
 		}
 	}

@@ -124,7 +124,7 @@ func WithHook(limit time.Duration, f func(ctx context.Context, p Published) erro
 // and no other one has set another split since. Call it repeatedly to follow the publishes of other
 // operators. Unlike an operation, it returns the errors of the hooks.
 func (s *Store) SyncHooks(ctx context.Context, channel string) (Doc, error) {
-	return s.Hooks().Sync(ctx, func() (Doc, error) { return s.Document(ctx, channel) })
+	return s.newHookRunner().Sync(ctx, func() (Doc, error) { return s.Document(ctx, channel) })
 }
 
 // CheckHooks returns an error that wraps [ErrProxyOutdated] if a hook of any store has run for the
@@ -134,7 +134,7 @@ func (s *Store) CheckHooks(ctx context.Context, channel string) error {
 	if err != nil {
 		return err
 	}
-	return s.Hooks().Check(ctx, doc.Channel)
+	return s.newHookRunner().Check(ctx, doc.Channel)
 }
 
 // ForgetHooks records that no proxy follows the channel any more, until a hook runs again.
@@ -143,5 +143,5 @@ func (s *Store) ForgetHooks(ctx context.Context, channel string) error {
 	if err != nil {
 		return err
 	}
-	return s.Hooks().forgetProxy(ctx, doc.Channel)
+	return s.newHookRunner().forgetProxy(ctx, doc.Channel)
 }

@@ -168,7 +168,7 @@ func readChannel(ctx context.Context, s *Store, doc Doc, reports []sdk.Report, u
 		c.Unconverged = c.Roster.ConvergenceBlockers(toFleetDocument(doc), s.settings.RequiredProcesses)
 	}
 	c.WrongJavaRules, c.JavaRulesError = s.wrongJavaRules(ctx, doc.Channel)
-	if err := s.Hooks().Check(ctx, doc.Channel); errors.Is(err, ErrProxyOutdated) {
+	if err := s.newHookRunner().Check(ctx, doc.Channel); errors.Is(err, ErrProxyOutdated) {
 		c.OutdatedProxy, c.ProxyRemedy = err, warnProxy.New(doc.Name)
 	}
 	for _, color := range sdk.Colors {

@@ -38,7 +38,7 @@ func (s *Store) publishAndArchive(ctx context.Context, ch *sdk.Channel, old stri
 	doc := Doc{Channel: ch, Text: text, Hash: sdk.DocumentHash(text)}
 	event := Published{Channel: ch.Name, Revision: ch.Revision, Step: strings.TrimSpace(note.String()), State: ch.State, Share: ch.Share, Stage: ch.Stage, Drained: ch.DrainedColor()}
 	s.settings.emit(event)
-	defer s.Hooks().AfterPublish(ctx, event, s.changesTraffic(old, ch))
+	defer s.newHookRunner().AfterPublish(ctx, event, s.changesTraffic(old, ch))
 	if doc.Index, err = s.Documents().RecordRevision(ctx, ch.Name, ch.Revision); err != nil {
 		return doc, textNotIndexed.NewError(ch.Name, ch.Revision, err)
 	}

@@ -44,8 +44,8 @@ func (s *Store) With(opts ...Option) *Store {
 	return next
 }
 
-// Hooks returns the runner of the client's hooks.
-func (s *Store) Hooks() hookRunner {
+// newHookRunner returns the runner of the client's hooks.
+func (s *Store) newHookRunner() hookRunner {
 	return hookRunner{Documents: s.Documents(), Settings: s.settings, State: s.state.hooks}
 }
 

@@ -141,19 +141,19 @@ func overtakeWithBadCode(p *pipeline) {
 // releaseByOneLine types the lines of docs/releases.md. Each runs on a host that has only the file.
 func releaseByOneLine(j *Journey) {
 	j.write("release.yaml", "apiVersion: bluegreen/v1\nchannel: checkout\ndeploy:\n  command: ./deploy.sh\nramp: "+quickPace.Ramp+"\n")
-	run := func(log, line string, want int) {
+	run := func(log, line string) {
 		j.t.Helper()
-		j.startLogged(log, "/usr/bin/env", append([]string{"XDG_STATE_HOME=" + j.t.TempDir(), "bluegreen"}, strings.Fields(line)...)...).ExpectExit(want)
+		j.startLogged(log, "/usr/bin/env", append([]string{"XDG_STATE_HOME=" + j.t.TempDir(), "bluegreen"}, strings.Fields(line)...)...).ExpectExit(0)
 	}
 	const versions = " release.yaml --set web=" + New + " --set order=" + New
-	run("plan", "plan"+versions, 0)
-	run("apply", "apply"+versions, 0)
+	run("plan", "plan"+versions)
+	run("apply", "apply"+versions)
 	j.ExpectDeployed(New)
-	run("repeat", "apply"+versions, 0)
+	run("repeat", "apply"+versions)
 	j.expectText("repeat.log", "release order-v2_web-v2 is still in force")
-	run("rollback", "rollback "+channel, 0)
+	run("rollback", "rollback "+channel)
 	j.ExpectDeployed(Old)
-	run("releases", "releases --since 7d", 0)
+	run("releases", "releases --since 7d")
 	j.expectText("releases.log", "order v1 → v2, web v1 → v2")
 	j.expectText("releases.log", " 0 of ")
 }

@@ -129,12 +129,11 @@ func (f *Fleet) addServices(rows []counts.Process) {
 	f.Services = slices.SortedFunc(maps.Values(f.byName), func(a, b *Service) int { return cmp.Compare(a.Name, b.Name) })
 }
 
-func (f *Fleet) addService(name string) *Service {
+func (f *Fleet) addService(name string) {
 	if f.byName[name] == nil {
 		isOnBoth := f.Channel.HasOn(name, sdk.Blue) && f.Channel.HasOn(name, sdk.Green)
 		f.byName[name] = &Service{Name: name, IsInChannel: f.Channel.Has(name), IsOnBothColors: isOnBoth, Totals: newTotals(), scope: outcome.FullScope}
 	}
-	return f.byName[name]
 }
 
 // addProcess counts a process, and records how much it reports.

@@ -21,7 +21,7 @@ func (r *rollback) hasRunner(ctx context.Context, rec *record.Record) bool {
 		return false
 	}
 	isAlive, _ := r.releases.HasRunner(ctx, rec) // after an error, this command does what it can alone
-	return isAlive && !(rec.State.IsRollback() && readBoard(ctx, r.store, rec).Timeline.Blocked.LacksCommand)
+	return isAlive && (!rec.State.IsRollback() || !readBoard(ctx, r.store, rec).Timeline.Blocked.LacksCommand)
 }
 
 // handOver stores the rollback, and waits until the living runner has executed it. The traffic shifts without that
