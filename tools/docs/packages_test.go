@@ -121,7 +121,7 @@ func readExportedNames(t *testing.T, dir string) (names []string) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for name := range file.Scope.Objects { //nolint:staticcheck // the names of one file need no types
+		for name := range file.Scope.Objects {
 			if token.IsExported(name) {
 				names = append(names, file.Name.Name+"."+name)
 			}
