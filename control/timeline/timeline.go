@@ -2,10 +2,18 @@
 // [github.com/bluegreen-go/bluegreen/control] shows how to get them.
 package timeline
 
-import "github.com/bluegreen-go/bluegreen/internal/control/status/timeline"
+import (
+	"github.com/bluegreen-go/bluegreen/control/internal/message"
+	"github.com/bluegreen-go/bluegreen/internal/control/status/timeline"
+)
 
-// Timeline is the progress of a release. Its field Traffic says where the requests go, and Services what changes.
-type Timeline = timeline.Timeline
+// Timeline is the progress of a release. Its field Services says what changes.
+type Timeline struct {
+	timeline.Timeline
+
+	// Traffic says where the requests go.
+	Traffic message.Message
+}
 
 // Services has one [Service] in its field Rows for each service that the release changes.
 type Services = timeline.Services
