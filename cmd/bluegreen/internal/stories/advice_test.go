@@ -37,7 +37,7 @@ func TestAdviceCompletesGoodCodeAndTakesBadCodeBack(t *testing.T) {
 // The report has the runner's verdict from its next heartbeat, so up to 10 s after the runner.
 func TestReportHasASuspicionWhileItLasts(t *testing.T) {
 	r := tell(t, parse(t, "services=1 processes=1 rate=12 ramp=watched unattended=true bad:order-fails@start get@share-blue+15s"), 1)
-	if want := regexp.MustCompile(`## Suspicion\n.*\n.*- order GET /order: .*\n.*log ID`); !want.MatchString(r.Journal) {
+	if want := regexp.MustCompile(`Last verdict.*order GET /order: \d+ of \d+ calls failed(?s:.*)## Suspicion\n.*\n.*- order GET /order fails on blue.*\n.*log ID`); !want.MatchString(r.Journal) {
 		t.Errorf("the journal lacks %q", want)
 	}
 }
