@@ -3,7 +3,7 @@
 #   docker build -t registry.example.com/bluegreen:1.0.0 .
 #
 # The build stage has no C compiler, so both programs are linked statically.
-FROM --platform=$BUILDPLATFORM golang:1.26-alpine AS build
+FROM --platform=$BUILDPLATFORM golang:1.27-alpine AS build
 ARG TARGETOS
 ARG TARGETARCH
 ENV OUT=/out GOOS=$TARGETOS GOARCH=$TARGETARCH

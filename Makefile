@@ -3,7 +3,7 @@
 
 GO ?= go
 FUZZTIME ?= 10s
-GOVULNCHECK ?= golang.org/x/vuln/cmd/govulncheck@v1.10.0
+GOVULNCHECK ?= golang.org/x/vuln/cmd/govulncheck@v1.11.0
 ACTIONLINT ?= github.com/rhysd/actionlint/cmd/actionlint@v1.7.12
 GOTESTSUM ?= gotest.tools/gotestsum@v1.13.0
 
@@ -111,13 +111,13 @@ library-races: ## The adapters without tools/race.supp: finds races between this
 	$(GO) run -C tools ./racecheck $(CURDIR)/bin/races
 
 # GOFLAGS also reaches the go commands that tests start. A defect that a library has mended is news, not a failure.
-DEFECT_TESTS := ^Test(DubboStillHasTheDefects|BuiltInConsistentHashPicksFromStaleList|CloseLocksLibraryConnectionMap)$$
+DEFECT_TESTS := ^Test(DubboStillHasTheDefects|BuiltInConsistentHashPicksFromStaleList)$$
 DIRECT_REQUIREMENTS = $(shell awk 'NF == 2 && $$2 ~ /^v[0-9]/ {print $$1}' go.mod)
 upstream: export GOFLAGS += -modfile=$(CURDIR)/bin/upstream.mod -mod=mod
 upstream: ## The adapters with the newest dubbo-go, nacos-sdk-go and grpc-go, then a build with all newest requirements; DUBBO_GO=develop, ARGS=-short
 	mkdir -p bin && cp go.mod bin/upstream.mod && cp go.sum bin/upstream.sum
 	$(GO) get dubbo.apache.org/dubbo-go/v3@$(DUBBO_GO) github.com/nacos-group/nacos-sdk-go/v2@$(NACOS_SDK) google.golang.org/grpc@$(GRPC_GO)
-	-$(GO) test -vet=off -count=1 -run '$(DEFECT_TESTS)' ./rpc/internal/workaround ./internal/nacos/naming
+	-$(GO) test -vet=off -count=1 -run '$(DEFECT_TESTS)' ./rpc/internal/workaround
 	$(GO) test -vet=off -count=1 -p 4 -timeout 40m -skip '$(DEFECT_TESTS)' $(ARGS) $(ADAPTERS)
 	cp go.mod bin/upstream.mod && cp go.sum bin/upstream.sum
 	$(GO) get $(DIRECT_REQUIREMENTS:%=%@upgrade)
@@ -193,7 +193,7 @@ screenshots: ## The pictures of the panel in the READMEs; needs Chromium, and th
 	$(GO) build -o bin/ ./cmd/bluegreen
 	PATH="$(CURDIR)/bin:$$PATH" tools/screenshots.sh
 
-integration: ## Suites against a real Nacos, RocketMQ and ZooKeeper; needs JDK 17, Maven, Chromium and the Git history
+integration: ## Suites against a real Nacos, RocketMQ and ZooKeeper; needs JDK 25, Maven, Chromium and the Git history
 	cd integration && BLUEGREEN_RELEASED=$(RELEASED) $(GO) run ./cmd/suites $(ARGS)
 
 kubernetes: ## The controller and its chart on a real control plane; needs etcd, kube-*, kubectl and helm

@@ -52,7 +52,7 @@ func namingClient(t testing.TB, srv *devstack.Server, labels map[string]string) 
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { naming.CloseExclusively(c.CloseClient) })
+	t.Cleanup(c.CloseClient)
 	naming.AwaitFirstConnect(c)
 	return c
 }
@@ -63,7 +63,7 @@ func configClient(t testing.TB, srv *devstack.Server) config_client.IConfigClien
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { naming.CloseConfig(c) })
+	t.Cleanup(c.CloseClient)
 	return c
 }
 

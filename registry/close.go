@@ -1,7 +1,4 @@
 package registry
 
-import "github.com/bluegreen-go/bluegreen/internal/nacos/naming"
-
-// CloseClient closes a naming client that the program has created itself. With nacos-sdk-go v2.3.5,
-// the client's own CloseClient can crash the process while other clients are in use.
-func CloseClient(client interface{ CloseClient() }) { naming.CloseExclusively(client.CloseClient) }
+// CloseClient closes a naming client that the program has created itself. It is the same as client.CloseClient().
+func CloseClient(client interface{ CloseClient() }) { client.CloseClient() }

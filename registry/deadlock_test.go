@@ -18,7 +18,7 @@ func TestDecoratedClientRecoversFromDeadlock(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	inner := namingtest.OpenPlain(t, dev.ServerConfig().IpAddr, dev.ServerConfig().Port)
+	inner := namingtest.Open(t, dev.ServerConfig().IpAddr, dev.ServerConfig().Port)
 	registry.Decorate(inner, sdktest.NewClient(t, sdk.Identity{Service: "order", Color: sdk.Blue}, source))
 	namingtest.CheckRecovery(t, dev, inner)
 }

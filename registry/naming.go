@@ -79,10 +79,9 @@ var _ naming_client.INamingClient = (*Naming)(nil)
 // with [WithReader], one that verifies the lists that subscribers have received. Another one saves
 // these lists next to the last-good file. Shutdown ends all of them. With its first registration, a process
 // with a colour opens a TCP port, on which callers ask whether it has only lost Nacos.
-// If inner comes directly from nacos-sdk-go, Decorate also ends the deadlocks that can
-// keep it from reconnecting, and repeats the registrations that Nacos refuses after a reconnect.
+// If inner comes directly from nacos-sdk-go, Decorate also repeats the registrations that Nacos
+// refuses after a reconnect.
 func Decorate(inner naming_client.INamingClient, client *sdk.Client, opts ...Option) *Naming {
-	naming.BreakDeadlocks(inner)
 	inner = naming.ExposeRefusals(inner)
 	ctx, cancel := context.WithCancel(context.Background())
 	n := &Naming{
@@ -221,7 +220,7 @@ func (n *Naming) registerOnce(r *record) (bool, error) {
 //
 // A connection to Nacos has one slot per service. Each registration replaces the previous one, and
 // the update of a single instance would replace a whole batch, so sendRecord always writes all instances
-// of the record. A write that returns an error may still take effect: nacos-sdk-go (v2.3.5) stores
+// of the record. A write that returns an error may still take effect: nacos-sdk-go (v2.3.6) stores
 // the registration before it sends the request, and sends it again after a reconnect.
 func (n *Naming) sendRecord(r *record, want State) (err error) {
 	params := r.params(n.id, want)

@@ -35,7 +35,7 @@ const Proto = "1"
 
 // metadataLimit is the default limit of Nacos for the metadata of one instance: the sum of the
 // lengths of all keys and values in UTF-16 units. Nacos refuses longer metadata, and names that are
-// too long, with ok=false and no error. nacos-sdk-go (v2.3.5) sends refused metadata again after a
+// too long, with ok=false and no error. nacos-sdk-go (v2.3.6) sends refused metadata again after a
 // reconnect, so apply keeps to the limit before the record is sent.
 const metadataLimit = 1024
 

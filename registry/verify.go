@@ -16,7 +16,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// nacos-sdk-go v2.3.5 processes the response to a subscription and a push concurrently and without
+// nacos-sdk-go v2.3.6 processes the response to a subscription and a push concurrently and without
 // a lock. The older list can replace the newer one, and a caller then misses instances until the
 // service changes again. The process therefore compares the lists of its subscribers with the
 // registry: soon after the subscription, some time later, soon after an outage (which renews the

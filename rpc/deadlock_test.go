@@ -6,7 +6,6 @@ import (
 	gostnacos "github.com/dubbogo/gost/database/kv/nacos"
 
 	"github.com/bluegreen-go/bluegreen/devstack"
-	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
 	"github.com/bluegreen-go/bluegreen/internal/test/namingtest"
 	"github.com/bluegreen-go/bluegreen/internal/test/sdktest"
 	"github.com/bluegreen-go/bluegreen/internal/test/tempdir"
@@ -32,7 +31,7 @@ func TestPooledClientRecoversFromDeadlock(t *testing.T) {
 		t.Fatal(err)
 	}
 	inner := entry.Client()
-	t.Cleanup(func() { naming.CloseExclusively(inner.CloseClient) })
+	t.Cleanup(inner.CloseClient)
 	client := sdktest.NewClient(t, sdk.Identity{Service: "order", Color: sdk.Blue}, source)
 	if _, err := r.createPooledClient(&Installed{tracer: tracing.New(client), routers: &routerFactory{}}, nil); err != nil {
 		t.Fatal(err)

@@ -84,10 +84,10 @@ func (r Registry) createPooledClient(in *Installed, opts []registry.Option) (*re
 		if own, err = clients.NewNamingClient(vo.NacosClientParam{ClientConfig: &cfg, ServerConfigs: servers}); err != nil {
 			return nil, err
 		}
-		in.onUninstall(func() { naming.CloseExclusively(own.CloseClient) })
+		in.onUninstall(own.CloseClient)
 	}
 	in.onUninstall(func() { entry.SetClient(plain) })
-	naming.BreakDeadlocks(own)
+	naming.StopCacheFiles(own)
 	inner := naming.ExposeRefusals(own)
 	reader := registry.WithReader(func() (registry.Reader, error) {
 		c, err := naming.Open(servers, cfg)

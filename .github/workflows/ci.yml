@@ -14,7 +14,7 @@ jobs:
       matrix: # together: .ci/run all
         parts: [lint lint_tests, test quick_release shop, stories world, race, rpc processes, journeys, comparison, releases, servers, kubernetes kubernetes_java frameworks, benchmarks prometheus]
     # .ci/run installs packages of Debian, and the tests of the controller create namespaces.
-    container: {image: "golang:1.26-bookworm", options: --privileged --init}
+    container: {image: "golang:1.27-bookworm", options: --privileged --init}
     steps:
       - uses: actions/checkout@v5.0.0
         with: {fetch-depth: 0, persist-credentials: false} # the comparison builds the last release
@@ -28,7 +28,7 @@ jobs:
       - uses: actions/checkout@v5.0.0
         with: {persist-credentials: false}
       - uses: actions/setup-go@v6.0.0
-        with: {go-version: "1.26", check-latest: true}
+        with: {go-version: "1.27", check-latest: true}
       - run: go run ./examples/shop
       - run: make test
         if: ${{ !cancelled() }}
@@ -44,5 +44,5 @@ jobs:
       - uses: actions/checkout@v5.0.0
         with: {fetch-depth: 0, persist-credentials: false}
       - uses: actions/setup-go@v6.0.0
-        with: {go-version: "1.26", check-latest: true, cache-dependency-path: "**/go.sum"}
+        with: {go-version: "1.27", check-latest: true, cache-dependency-path: "**/go.sum"}
       - run: make ${{ matrix.target }}

@@ -16,7 +16,7 @@ jobs:
       - uses: actions/checkout@v5.0.0
         with: {fetch-depth: 0, persist-credentials: false}
       - uses: actions/setup-go@v6.0.0
-        with: {go-version: "1.26", check-latest: true, cache-dependency-path: "**/go.sum"}
+        with: {go-version: "1.27", check-latest: true, cache-dependency-path: "**/go.sum"}
       - run: printf %s "$REGISTRY_TOKEN" | docker login "${IMAGE%%/*}" --username "$REGISTRY_USER" --password-stdin
         env:
           REGISTRY_USER: ${{ secrets.REGISTRY_USER }}

@@ -18,13 +18,13 @@ jobs:
       - uses: actions/checkout@v5.0.0
         with: {persist-credentials: false}
       - uses: actions/setup-go@v6.0.0
-        with: {go-version: "1.26", check-latest: true}
+        with: {go-version: "1.27", check-latest: true}
       - run: ${{ matrix.command }}
   servers:
     runs-on: ubuntu-24.04
     timeout-minutes: 240
     # .ci/install installs packages of Debian, and the suites create namespaces.
-    container: {image: "golang:1.26-bookworm", options: --privileged --init}
+    container: {image: "golang:1.27-bookworm", options: --privileged --init}
     env: {BLUEGREEN_REQUIRE_REAL: "1"}
     steps:
       - uses: actions/checkout@v5.0.0

@@ -12,7 +12,7 @@ jobs:
       - uses: actions/checkout@v5.0.0
         with: {persist-credentials: false}
       - uses: actions/setup-go@v6.0.0
-        with: {go-version: "1.26", check-latest: true}
+        with: {go-version: "1.27", check-latest: true}
       # Each run has seeds of its own.
       - run: make world SEED="$((GITHUB_RUN_NUMBER * 100000))" N=3000
       - if: failure()
@@ -26,7 +26,7 @@ jobs:
       - uses: actions/checkout@v5.0.0
         with: {persist-credentials: false}
       - uses: actions/setup-go@v6.0.0
-        with: {go-version: "1.26", check-latest: true}
+        with: {go-version: "1.27", check-latest: true}
       - run: make stories SEED="$((GITHUB_RUN_NUMBER * 100000))" SEEDS=40
   # The rates and times of docs/performance.md, with the bounds of each aim.
   aims:
@@ -36,7 +36,7 @@ jobs:
       - uses: actions/checkout@v5.0.0
         with: {persist-credentials: false}
       - uses: actions/setup-go@v6.0.0
-        with: {go-version: "1.26", check-latest: true}
+        with: {go-version: "1.27", check-latest: true}
       - run: make stories RUN=TestAims ARGS='-test.v -aims 100'
       - if: failure()
         uses: actions/upload-artifact@v4.6.2
@@ -56,7 +56,7 @@ jobs:
       - uses: actions/checkout@v5.0.0
         with: {persist-credentials: false}
       - uses: actions/setup-go@v6.0.0
-        with: {go-version: "1.26", check-latest: true}
+        with: {go-version: "1.27", check-latest: true}
       - run: make stories RUN='${{ matrix.tests }}' ARGS='-test.v -trains ${{ matrix.trains }}'
   # With 300 releases, a row without an abort shows a rate below 1 % with 95 % confidence.
   # A row of good code fails if more than 1 % of its releases are aborted.
@@ -76,5 +76,5 @@ jobs:
       - uses: actions/checkout@v5.0.0
         with: {persist-credentials: false}
       - uses: actions/setup-go@v6.0.0
-        with: {go-version: "1.26", check-latest: true}
+        with: {go-version: "1.27", check-latest: true}
       - run: ${{ matrix.command }}

@@ -110,7 +110,7 @@ func dialDuringRelease(t *testing.T) (*bluegreen.App, *grpc.ClientConn) {
 	rulestest.New(t, cfg.Address, sdk.Group).Publish(rulestest.Active("checkout", "stock", sdk.Both(1), sdk.Both(sdk.Full)))
 	for _, color := range sdk.Colors {
 		naming := must(clients.NewNamingClient(must(cfg.ClientParam(t.TempDir()))(t)))(t)
-		t.Cleanup(func() { registry.CloseClient(naming) })
+		t.Cleanup(naming.CloseClient)
 		app := startApp(t, cfg, sdk.Identity{Service: "stock", Color: color})
 		var params []vo.RegisterInstanceParam
 		for _, a := range startServer(t, instanceCount/2, bggrpc.ServerOptions(app)...) {

@@ -19,7 +19,6 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
-	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
 	"github.com/bluegreen-go/bluegreen/registry"
 	"github.com/bluegreen-go/bluegreen/registry/pick"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -266,7 +265,7 @@ func (p *process) close() error {
 	ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
 	defer cancel()
 	err := p.client.Shutdown(ctx)
-	naming.CloseExclusively(p.naming.CloseClient)
+	p.naming.CloseClient()
 	return err
 }
 

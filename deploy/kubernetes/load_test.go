@@ -108,7 +108,7 @@ func validateObject(o runtime.Object) (field.ErrorList, error) {
 		}
 		manual := true
 		x.Spec.ManualSelector = &manual
-		return batchvalidation.ValidateJob(x, batchvalidation.JobValidationOptions{}), nil
+		return batchvalidation.ValidateJobCreate(x, batchvalidation.JobValidationOptions{}), nil
 	case *core.Service:
 		return corevalidation.ValidateServiceCreate(x), nil
 	case *networking.Ingress:

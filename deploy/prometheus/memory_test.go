@@ -32,6 +32,7 @@ type sample struct {
 }
 
 func (s sample) T() int64                      { return s.timeMillis }
+func (s sample) ST() int64                     { return 0 }
 func (s sample) F() float64                    { return s.value }
 func (s sample) H() *histogram.Histogram       { return nil }
 func (s sample) FH() *histogram.FloatHistogram { return nil }

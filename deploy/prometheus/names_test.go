@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/prometheus/prometheus/model/labels"
+	"github.com/prometheus/common/model"
 	"github.com/prometheus/prometheus/promql/parser"
 )
 
@@ -53,7 +53,7 @@ const dottedNamesSelector = `{__name__=~"bluegreen[.].+"}`
 // checkExpression parses an expression and checks that its metrics and label matchers exist.
 func checkExpression(t *testing.T, where, expr string, known map[string][]string) {
 	t.Helper()
-	parsed, err := parser.ParseExpr(expr)
+	parsed, err := promQL.ParseExpr(expr)
 	if err != nil {
 		t.Errorf("%s: %s: %v", where, expr, err)
 		return
@@ -69,7 +69,7 @@ func checkExpression(t *testing.T, where, expr string, known map[string][]string
 			return nil
 		}
 		for _, m := range s.LabelMatchers {
-			if m.Name != labels.MetricName && !strings.Contains(" "+strings.Join(names, " ")+" ", " "+m.Name+" ") {
+			if m.Name != model.MetricNameLabel && !strings.Contains(" "+strings.Join(names, " ")+" ", " "+m.Name+" ") {
 				t.Errorf("%s: %s: %s has no label %s", where, expr, s.Name, m.Name)
 			}
 		}

@@ -22,9 +22,11 @@ import (
 
 const rulesFile = "bluegreen.rules.yaml"
 
+var promQL = parser.NewParser(parser.Options{})
+
 func loadAlertRules(t *testing.T, file string) (all []rulefmt.Rule) {
 	t.Helper()
-	groups, errs := rulefmt.ParseFile(file, false)
+	groups, errs := rulefmt.ParseFile(file, false, model.LegacyValidation, promQL, slog.New(slog.DiscardHandler))
 	for _, err := range errs {
 		t.Error(err)
 	}
@@ -106,7 +108,7 @@ func runScenarios(t *testing.T, testsFile string) {
 	if err := dec.Decode(&file); err != nil {
 		t.Fatal(err)
 	}
-	engine := promql.NewEngine(promql.EngineOpts{Logger: slog.New(slog.DiscardHandler), MaxSamples: 1e6, Timeout: time.Minute})
+	engine := promql.NewEngine(promql.EngineOpts{Parser: promQL, Logger: slog.New(slog.DiscardHandler), MaxSamples: 1e6, Timeout: time.Minute})
 	defer engine.Close()
 	all, fired := loadAlertRules(t, file.Rules[0]), map[string]bool{}
 	for _, s := range file.Tests {
@@ -129,7 +131,7 @@ func runScenarios(t *testing.T, testsFile string) {
 					fired[v.Metric.Get(labels.AlertName)] = true
 				}
 				for _, w := range q.Want {
-					ls, err := parser.ParseMetric(w.Labels)
+					ls, err := promQL.ParseMetric(w.Labels)
 					if err != nil {
 						t.Fatal(err)
 					}
@@ -153,7 +155,7 @@ func runScenarios(t *testing.T, testsFile string) {
 func (s *scenario) loadSeries(t *testing.T, m *memoryStorage) {
 	t.Helper()
 	for _, in := range s.Series {
-		ls, values, err := parser.ParseSeriesDesc(in.Series + " " + in.Values)
+		ls, values, err := promQL.ParseSeriesDesc(in.Series + " " + in.Values)
 		if err != nil {
 			t.Fatalf("%s %s: %v", in.Series, in.Values, err)
 		}
@@ -178,7 +180,7 @@ func evaluateAlertRules(t *testing.T, engine *promql.Engine, m *memoryStorage, a
 				t.Fatalf("%s: %v", r.Alert, err)
 			}
 			for _, v := range held {
-				b := labels.NewBuilder(v.Metric).Del(labels.MetricName)
+				b := labels.NewBuilder(v.Metric).Del(model.MetricNameLabel)
 				for name, text := range r.Labels {
 					b.Set(name, text)
 				}
@@ -192,7 +194,7 @@ func evaluateAlertRules(t *testing.T, engine *promql.Engine, m *memoryStorage, a
 				if at-began >= time.Duration(r.For) {
 					state = "firing"
 				}
-				ls := b.Set(labels.MetricName, "ALERTS").Set("alertstate", state).Labels()
+				ls := b.Set(model.MetricNameLabel, "ALERTS").Set("alertstate", state).Labels()
 				m.addSample(ls, at, 1)
 				written[ls.String()] = ls
 			}

@@ -112,6 +112,6 @@ func (c *caller) close(err *error) {
 		c.httpClient.CloseIdleConnections()
 	}
 	if c.namingClient != nil {
-		registry.CloseClient(c.namingClient)
+		c.namingClient.CloseClient()
 	}
 }

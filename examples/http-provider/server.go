@@ -68,6 +68,6 @@ func (s *server) requestCount() int64 { return s.requests.Load() }
 func (s *server) close(err *error) {
 	*err = errors.Join(*err, s.app.Stop())
 	if s.namingClient != nil {
-		registry.CloseClient(s.namingClient)
+		s.namingClient.CloseClient()
 	}
 }

@@ -18,7 +18,6 @@ import (
 	"github.com/bluegreen-go/bluegreen/devstack"
 	"github.com/bluegreen-go/bluegreen/devstack/rocketmq"
 	"github.com/bluegreen-go/bluegreen/examples/shop/internal/tally"
-	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 )
 
@@ -112,7 +111,7 @@ func (b *backend) deleteDocuments(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	defer naming.CloseConfig(client)
+	defer client.CloseClient()
 	var errs []error
 	for _, group := range []string{b.rulesGroup, b.jobsGroup(), b.registryGroup} {
 		for range 20 { // pages

@@ -9,11 +9,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/chromedp/cdproto/runtime"
 	"github.com/chromedp/chromedp"
 
 	"github.com/bluegreen-go/bluegreen/integration/panel"
-	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/internal/test/journey"
 	"github.com/bluegreen-go/bluegreen/internal/test/journey/script"
 	"github.com/bluegreen-go/bluegreen/internal/wait/pause"
@@ -66,16 +64,18 @@ func browse(ctx context.Context, t *testing.T, address string) (versions [visito
 		return versions
 	}
 	allocator, free := chromedp.NewExecAllocator(t.Context(),
-		append(chromedp.DefaultExecAllocatorOptions[:], chromedp.ExecPath(path), chromedp.DisableGPU, chromedp.WSURLReadTimeout(eventually.Limit))...)
+		append(chromedp.DefaultExecAllocatorOptions[:], chromedp.ExecPath(path), chromedp.DisableGPU)...)
 	defer free()
 	tab, _ := chromedp.NewContext(allocator, chromedp.WithErrorf(func(string, ...any) {})) // the library does not know all events
 	defer func() { _ = chromedp.Cancel(tab) }()
 	_, port, _ := net.SplitHostPort(address)
-	awaitPromise := func(p *runtime.EvaluateParams) *runtime.EvaluateParams { return p.WithAwaitPromise(true) }
 	for i := 0; pause.For(ctx, pageInterval); i = (i + 1) % visitorCount {
 		var got loadedPage
 		url := fmt.Sprintf("http://visitor%d.shop.localhost:%s/", i, port) // each host has its own cookies
-		err := chromedp.Run(tab, chromedp.Navigate(url), chromedp.Evaluate(inspectPage, &got, awaitPromise))
+		err := chromedp.Do(tab, chromedp.Navigate(url))
+		if err == nil {
+			got, err = chromedp.Run(tab, chromedp.Evaluate[loadedPage](inspectPage, chromedp.EvalAwaitPromise))
+		}
 		if err != nil || got != (loadedPage{got.Page, got.Page, got.Page, 200}) {
 			t.Errorf("visitor %d got the broken page %+v at %s: %v", i, got, time.Now().Format(time.StampMilli), err)
 			break

@@ -111,7 +111,7 @@ func (f *processGroup) nacosClientConfig() ([]constant.ServerConfig, constant.Cl
 func (f *processGroup) openNamingClient(servers []constant.ServerConfig, client constant.ClientConfig) (naming_client.INamingClient, error) {
 	c, err := clients.NewNamingClient(vo.NacosClientParam{ClientConfig: &client, ServerConfigs: servers})
 	if err == nil {
-		f.t.Cleanup(func() { naming.CloseExclusively(c.CloseClient) })
+		f.t.Cleanup(c.CloseClient)
 	}
 	return c, err
 }

@@ -15,8 +15,6 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/v2/common/constant"
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
 	"github.com/nacos-group/nacos-sdk-go/v2/vo"
-
-	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
 )
 
 // probeGroup and probeName identify the records that the readiness probe writes and deletes.
@@ -56,12 +54,12 @@ func (s *Server) awaitNamingPush(ctx context.Context, param vo.NacosClientParam)
 	if err != nil {
 		return err
 	}
-	defer naming.CloseExclusively(watcher.CloseClient)
+	defer watcher.CloseClient()
 	writer, err := clients.NewNamingClient(param)
 	if err != nil {
 		return err
 	}
-	defer naming.CloseExclusively(writer.CloseClient)
+	defer writer.CloseClient()
 	pushed := make(chan struct{}, 1)
 	var subscribing atomic.Bool // the answer to a subscription is not a push
 	subscription := &vo.SubscribeParam{ServiceName: probeName, GroupName: probeGroup, SubscribeCallback: func(list []model.Instance, _ error) {
@@ -100,7 +98,7 @@ func (s *Server) awaitConfigPush(ctx context.Context, param vo.NacosClientParam)
 	if err != nil {
 		return err
 	}
-	defer naming.CloseConfig(client)
+	defer client.CloseClient()
 	pushed := make(chan struct{}, 1)
 	key := vo.ConfigParam{DataId: probeName, Group: probeGroup}
 	listen := key

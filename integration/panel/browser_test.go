@@ -3,6 +3,7 @@ package panel
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -40,7 +41,7 @@ func (s *sharedBrowser) start() {
 	// Without explicit options for the user data directory and the sandbox, the library creates a
 	// new directory, and disables the sandbox only for root.
 	allocator, freed := chromedp.NewExecAllocator(context.Background(),
-		chromedp.ExecPath(path), chromedp.Headless, chromedp.DisableGPU, chromedp.NoFirstRun, chromedp.WSURLReadTimeout(eventually.Limit),
+		chromedp.ExecPath(path), chromedp.Headless, chromedp.DisableGPU, chromedp.NoFirstRun,
 		chromedp.Flag("disable-quic", true), chromedp.Flag("disable-background-networking", true),
 		chromedp.Flag("disable-component-update", true), chromedp.Flag("disable-sync", true),
 		chromedp.Flag("disable-dev-shm-usage", true), chromedp.Flag("disable-renderer-backgrounding", true),
@@ -59,18 +60,18 @@ func (s *sharedBrowser) start() {
 		closed()
 		freed()
 	})
-	s.startErr = chromedp.Run(ctx)
+	s.startErr = chromedp.Do(ctx)
 }
 
 // openWindow opens a window with a separate browser context. The library itself would open a tab, which
 // needs an existing window.
 func (s *sharedBrowser) openWindow() (target.ID, error) {
-	ctx := cdp.WithExecutor(s.ctx, chromedp.FromContext(s.ctx).Browser)
-	own, err := target.CreateBrowserContext().Do(ctx)
+	own, err := chromedp.CallBrowser(s.ctx, target.CreateBrowserContext, target.CreateBrowserContextParams{})
 	if err != nil {
 		return "", err
 	}
-	return target.CreateTarget("about:blank").WithBrowserContextID(own).WithNewWindow(true).Do(ctx)
+	window, err := chromedp.CallBrowser(s.ctx, target.CreateTarget, target.CreateTargetParams{URL: "about:blank", BrowserContextID: own.BrowserContextID, NewWindow: new(true)})
+	return window.TargetID, err
 }
 
 func (s *sharedBrowser) close() {
@@ -123,28 +124,36 @@ func (e *testPanel) attachPage(id target.ID, path string) *page {
 		p.checkErrors()
 		cancel()
 	})
-	chromedp.ListenTarget(ctx, p.recordError)
-	if err := chromedp.Run(ctx); err != nil { // the window exists as long as the context of its first run
+	if err := chromedp.Listen(ctx, p.recordError); err != nil { // the window exists as long as the context of its first run
 		e.t.Fatalf("a new window: %v", err)
 	}
-	p.runActions(emulation.SetFocusEmulationEnabled(true), emulation.SetLocaleOverride().WithLocale("en-GB"))
+	p.send(emulation.SetFocusEmulationEnabled, emulation.SetFocusEmulationEnabledParams{Enabled: true})
+	p.send(emulation.SetLocaleOverride, emulation.SetLocaleOverrideParams{Locale: "en-GB"})
 	p.setWidth(desktopWidth)
 	p.visit(path)
 	return p
 }
 
-func (p *page) runActions(actions ...chromedp.Action) {
+func (p *page) run[T any](action chromedp.Action[T]) T {
 	p.t.Helper()
 	ctx, cancel := context.WithTimeout(p.ctx, eventually.Limit)
 	defer cancel()
-	if err := chromedp.Run(ctx, actions...); err != nil {
+	result, err := chromedp.Run(ctx, action)
+	if err != nil {
 		p.t.Fatalf("the browser: %v", err)
 	}
+	return result
+}
+
+// send sends a command of the DevTools protocol.
+func (p *page) send[P, R any](command cdp.Command[P, R], params P) {
+	p.t.Helper()
+	p.run(func(ctx context.Context, t *chromedp.Target) (R, error) { return cdp.Call(ctx, t, command, params) })
 }
 
 func (p *page) visit(path string) {
 	p.t.Helper()
-	p.runActions(chromedp.Navigate(p.baseURL + path))
+	p.run(chromedp.Navigate(p.baseURL + path))
 }
 
 // Widths of windows on a desktop and on a phone.
@@ -155,7 +164,7 @@ const (
 
 func (p *page) setWidth(width int64) {
 	p.t.Helper()
-	p.runActions(emulation.SetDeviceMetricsOverride(width, 900, 1, false))
+	p.run(chromedp.EmulateViewport(width, 900))
 }
 
 // recordError stores the errors that the page logs.
@@ -163,13 +172,13 @@ func (p *page) recordError(ev any) {
 	text := ""
 	switch ev := ev.(type) {
 	case *runtime.EventExceptionThrown:
-		text = ev.ExceptionDetails.Error()
+		text = (&chromedp.ExceptionError{ExceptionDetails: ev.ExceptionDetails}).Error()
 	case *runtime.EventConsoleAPICalled:
-		if ev.Type == runtime.APITypeError || ev.Type == runtime.APITypeAssert {
+		if ev.Type == runtime.ConsoleAPICalledTypeError || ev.Type == runtime.ConsoleAPICalledTypeAssert {
 			text = fmt.Sprint("console: ", string(ev.Args[0].Value))
 		}
 	case *log.EventEntryAdded:
-		if ev.Entry.Level == log.LevelError {
+		if ev.Entry.Level == log.EntryLevelError {
 			text = cmp.Or(ev.Entry.URL, "page") + ": " + ev.Entry.Text
 		}
 	}
@@ -203,7 +212,14 @@ func (p *page) checkErrors() {
 func (p *page) tryEval(js string, result any) error {
 	ctx, cancel := context.WithTimeout(p.ctx, eventually.Limit)
 	defer cancel()
-	return chromedp.Run(ctx, chromedp.Evaluate(js, result, func(e *runtime.EvaluateParams) *runtime.EvaluateParams { return e.WithAwaitPromise(true) }))
+	value, err := chromedp.Run(ctx, chromedp.Evaluate[[]byte](js, chromedp.EvalAwaitPromise))
+	switch {
+	case err != nil || result == nil:
+		return err
+	case string(value) == "null":
+		return chromedp.ErrJSNull
+	}
+	return json.Unmarshal(value, result)
 }
 
 func (p *page) eval(js string, result any) {
@@ -269,5 +285,5 @@ func (p *page) fillField(id, text string) {
 	p.t.Helper()
 	p.awaitExpression("the field "+id, elementByTestID(id))
 	p.eval(elementByTestID(id)+".focus()", nil)
-	p.runActions(chromedp.KeyEvent(text))
+	p.run(chromedp.KeyEvent(text))
 }

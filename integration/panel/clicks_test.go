@@ -124,7 +124,7 @@ func (p *page) setShareWithSlider(keys, want string) {
 	p.click("move-share")
 	p.awaitExpression("the slider", elementByTestID("slider"))
 	p.eval(elementByTestID("slider")+".focus()", nil)
-	p.runActions(chromedp.KeyEvent(keys))
+	p.run(chromedp.KeyEvent(keys))
 	p.awaitExpression("the number follows the slider", elementByTestID("percent")+`.value === "`+want+`"`)
 	p.click("go")
 }

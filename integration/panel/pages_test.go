@@ -226,7 +226,7 @@ func (e *testPanel) lastUndoableRevision() int64 {
 // setTheme sets the colour scheme that the system of the reader prefers.
 func (p *page) setTheme(name string) {
 	p.t.Helper()
-	p.runActions(emulation.SetEmulatedMedia().WithFeatures([]*emulation.MediaFeature{{Name: "prefers-color-scheme", Value: name}}))
+	p.send(emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{Features: []*emulation.MediaFeature{{Name: "prefers-color-scheme", Value: name}}})
 }
 
 // saveScreenshot saves a screenshot if the environment requests it.
@@ -236,8 +236,7 @@ func (p *page) saveScreenshot(name string) {
 	if folder == "" {
 		return
 	}
-	var png []byte
-	p.runActions(chromedp.FullScreenshot(&png, 100))
+	png := p.run(chromedp.FullScreenshot(100))
 	if err := os.WriteFile(filepath.Join(folder, name), png, 0o600); err != nil {
 		p.t.Error(err)
 	}

@@ -4,9 +4,8 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/chromedp/cdproto/emulation"
-
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
+	"github.com/chromedp/chromedp"
 )
 
 // awaitOnScreen waits until the user can see an element without scrolling.
@@ -20,7 +19,7 @@ func (p *page) awaitOnScreen(id string) {
 func TestBadNightOnAPhone(t *testing.T) {
 	e := newTestPanel(t)
 	p := e.openPage("/preferences?lang=zh&back=/channels/checkout/begin")
-	p.runActions(emulation.SetDeviceMetricsOverride(phoneWidth, phoneHeight, 1, false))
+	p.run(chromedp.EmulateViewport(phoneWidth, phoneHeight))
 	p.allowError("status of 422")
 	p.pastePlan(manualPlan + "colour: blue\n")
 	p.click("look")
@@ -48,7 +47,7 @@ func TestAbortedPageBeginsWithTheCost(t *testing.T) {
 	e := newTestPanel(t)
 	e.startRelease(manualPlan)
 	p := e.openPage("/channels/checkout")
-	p.runActions(emulation.SetDeviceMetricsOverride(phoneWidth, phoneHeight, 1, false))
+	p.run(chromedp.EmulateViewport(phoneWidth, phoneHeight))
 	for p.awaitOperatorPromptOrEnd(0); e.releaseRecord().State.At < 5; { // until the share is 10
 		seen := e.releaseRecord().Revision
 		p.click("say-promote")

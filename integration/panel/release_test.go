@@ -126,12 +126,12 @@ func TestKeyboardNavigation(t *testing.T) {
 	p.awaitOperatorPromptOrEnd(0)
 	seen := e.releaseRecord().Revision
 	p.tabToElement("say-promote")
-	p.runActions(chromedp.KeyEvent(kb.Enter))
+	p.run(chromedp.KeyEvent(kb.Enter))
 	p.awaitExpression("the question", elementByTestID("question")+` && document.readyState === "complete"`)
 	p.tabToElement("why")
-	p.runActions(chromedp.KeyEvent("by keyboard"))
+	p.run(chromedp.KeyEvent("by keyboard"))
 	p.tabToElement("go")
-	p.runActions(chromedp.KeyEvent(kb.Enter))
+	p.run(chromedp.KeyEvent(kb.Enter))
 	p.awaitOperatorPromptOrEnd(seen)
 	if got := p.elementText("log"); !slices.ContainsFunc(e.releaseRecord().Log, func(c record.Change) bool { return c.Why.String() == "by keyboard" }) {
 		t.Errorf("the reason is lost\n%s", got)
@@ -143,7 +143,7 @@ func (p *page) tabToElement(id string) {
 	p.t.Helper()
 	const most = 60
 	for range most {
-		p.runActions(chromedp.KeyEvent(kb.Tab))
+		p.run(chromedp.KeyEvent(kb.Tab))
 		there := false
 		if p.eval("document.activeElement === "+elementByTestID(id), &there); there {
 			return

@@ -20,18 +20,18 @@ func TestBrowserExits(t *testing.T) {
 	if s.startErr != nil {
 		skipOrFail(t, "THE PANEL IN A BROWSER", s.startErr)
 	}
-	processes, err := systeminfo.GetProcessInfo().Do(cdp.WithExecutor(s.ctx, chromedp.FromContext(s.ctx).Browser))
+	info, err := chromedp.CallBrowser(s.ctx, systeminfo.GetProcessInfo, cdp.Empty{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	pid := 0
-	for _, p := range processes {
+	for _, p := range info.ProcessInfo {
 		if p.Type == "browser" {
 			pid = int(p.ID)
 		}
 	}
 	if pid == 0 {
-		t.Fatalf("none of %d processes is the browser", len(processes))
+		t.Fatalf("none of %d processes is the browser", len(info.ProcessInfo))
 	}
 	s.close()
 	eventually.True(t, "the browser exits", func() bool { return errors.Is(syscall.Kill(pid, 0), syscall.ESRCH) })

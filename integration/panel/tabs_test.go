@@ -3,7 +3,6 @@ package panel
 import (
 	"testing"
 
-	"github.com/chromedp/cdproto/cdp"
 	"github.com/chromedp/cdproto/target"
 	"github.com/chromedp/chromedp"
 
@@ -15,16 +14,15 @@ import (
 // openTab opens a path in a tab that shares the cookies and the connections of a page.
 func (e *testPanel) openTab(first *page, path string) *page {
 	e.t.Helper()
-	ctx := cdp.WithExecutor(chromium.ctx, chromedp.FromContext(chromium.ctx).Browser)
-	info, err := target.GetTargetInfo().WithTargetID(chromedp.FromContext(first.ctx).Target.TargetID).Do(ctx)
+	info, err := chromedp.CallBrowser(chromium.ctx, target.GetTargetInfo, target.GetTargetInfoParams{TargetID: chromedp.FromContext(first.ctx).Target.TargetID})
 	if err != nil {
 		e.t.Fatal(err)
 	}
-	id, err := target.CreateTarget("about:blank").WithBrowserContextID(info.BrowserContextID).Do(ctx)
+	tab, err := chromedp.CallBrowser(chromium.ctx, target.CreateTarget, target.CreateTargetParams{URL: "about:blank", BrowserContextID: info.TargetInfo.BrowserContextID})
 	if err != nil {
 		e.t.Fatal(err)
 	}
-	return e.attachPage(id, path)
+	return e.attachPage(tab.TargetID, path)
 }
 
 // TestAbortWithTenTabs opens more tabs than a browser has connections to a host. An abort must work, all tabs must

@@ -24,7 +24,7 @@ import (
 	sdknacos "github.com/bluegreen-go/bluegreen/sdk/nacos"
 )
 
-// tokenTTL is the minimum for which nacos-sdk-go 2.3.5 always has a valid token. Every 5 s it
+// tokenTTL is the minimum for which nacos-sdk-go 2.3.6 always has a valid token. Every 5 s it
 // checks whether the token is in about the last fifth of its lifetime, and renews it only then.
 const tokenTTL = 12 * time.Second
 

@@ -65,6 +65,8 @@ func TestRead(t *testing.T) {
 	var zipped bytes.Buffer
 	z := gzip.NewWriter(&zipped)
 	_, _ = z.Write([]byte(batch + batch))
+	_ = z.Flush()
+	flushed := zipped.String() // what a killed writer leaves
 	_ = z.Close()
 	for _, tt := range []struct {
 		name, text string
@@ -83,7 +85,7 @@ func TestRead(t *testing.T) {
 		{"Jaeger", jaeger, 1, ""},
 		{"Zipkin", `[{"traceId":"1","localEndpoint":{"serviceName":"a"}}]`, 0, errNoSpans.Error() + ": this is Zipkin's format"},
 		{"something else", `{"items":[]}`, 0, errNoSpans.Error()},
-		{"gzip, cut", zipped.String()[:zipped.Len()-12], 2, "unexpected EOF"},
+		{"gzip, cut", flushed, 2, "unexpected EOF"},
 		{"cut", batch + batch[:500], 1, "object 2: unexpected EOF"},
 		{"zstd", zstdFrame(batch + batch), 2, ""},
 		{"the Collector's compressed records", withLengthPrefix(zstdFrame(batch)) + withLengthPrefix(zstdFrame(batch)), 2, ""},

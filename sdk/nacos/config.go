@@ -62,7 +62,7 @@ type Config struct {
 	// but may contain the login. If it is empty, the warnings go to Logger.
 	LogDir string
 	// TLS applies to all connections if its Enable is set. The server name is the host of
-	// Address; ServerNameOverride is rejected, because nacos-sdk-go ignores it. nacos-sdk-go
+	// Address; ServerNameOverride is not supported. nacos-sdk-go
 	// reads the files again for each new connection. It ends the process if the key does not
 	// match the certificate, so replace both files in one step.
 	TLS constant.TLSConfig
@@ -235,7 +235,7 @@ func (c Config) ClientParam(dir string) (vo.NacosClientParam, error) {
 // clientConfig returns the configuration of one nacos-sdk-go client with its files in dir. It disables
 // snapshots, so that an error is not replaced by an old answer.
 //
-// With a login, nacos-sdk-go (v2.3.5) checks every 5 s whether its token must be renewed. It renews
+// With a login, nacos-sdk-go (v2.3.6) checks every 5 s whether its token must be renewed. It renews
 // the token in the last fifth of the token's lifetime.
 func (c Config) clientConfig(dir string) constant.ClientConfig {
 	return constant.ClientConfig{

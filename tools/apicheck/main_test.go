@@ -12,7 +12,7 @@ import (
 func loadModule(t *testing.T, public, internal string) map[string]*types.Package {
 	t.Helper()
 	dir := t.TempDir()
-	for name, text := range map[string]string{"go.mod": "module m\ngo 1.26\n", "m.go": "package m;" + public, "internal/i/i.go": "package i;" + internal} {
+	for name, text := range map[string]string{"go.mod": "module m\ngo 1.27\n", "m.go": "package m;" + public, "internal/i/i.go": "package i;" + internal} {
 		path := filepath.Join(dir, name)
 		if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, []byte(text), 0o600)); err != nil {
 			t.Fatal(err)

@@ -24,7 +24,7 @@ import (
 	"golang.org/x/tools/go/packages"
 )
 
-// analyzers lacks the checks that are newer than go vet 1.26.
+// analyzers lacks the checks that are newer than go vet 1.27.
 var analyzers = slices.DeleteFunc(slices.Clone(vet.Suite), func(a *analysis.Analyzer) bool {
 	return a.Name == "scannererr" || a.Name == "sqlrowserr"
 })

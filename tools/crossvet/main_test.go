@@ -22,9 +22,9 @@ func TestFindsProblemsOfOtherSystems(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Chdir(t.TempDir())
 			if err := os.CopyFS(".", fstest.MapFS{
-				"go.mod":     {Data: []byte("module app\ngo 1.26\nrequire lib v0.0.0\nreplace lib => ./lib")},
+				"go.mod":     {Data: []byte("module app\ngo 1.27\nrequire lib v0.0.0\nreplace lib => ./lib")},
 				"a.go":       {Data: []byte("package p\nimport _ \"lib\"")},
-				"lib/go.mod": {Data: []byte("module lib\ngo 1.26")},
+				"lib/go.mod": {Data: []byte("module lib\ngo 1.27")},
 				"lib/a.go":   {Data: []byte("package p")},
 				tt.file:      {Data: []byte("package p\n" + tt.code)},
 			}); err != nil {

@@ -8,12 +8,15 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"strings"
 
 	"github.com/bluegreen-go/bluegreen/internal/input/value"
 )
 
 // ErrTooLarge means that a single value is larger than the limit of the [Decoder].
 var ErrTooLarge = errors.New("larger than the limit")
+
+const whiteSpace = " \t\r\n"
 
 // Decoder is a [json.Decoder] that counts lines and limits the size of each value that it decodes.
 type Decoder struct {
@@ -69,17 +72,24 @@ func (d *Decoder) Line(offset int64) int {
 // could not be decoded.
 func (d *Decoder) NextLine() int {
 	rest, _ := io.ReadAll(d.Buffered()) // reading from memory cannot fail
-	return d.Line(d.InputOffset() + int64(len(rest)-len(bytes.TrimLeft(rest, ", \t\r\n"))))
+	return d.Line(d.InputOffset() + int64(len(rest)-len(bytes.TrimLeft(rest, ","+whiteSpace))))
 }
 
 // Next returns the first byte of the next value outside of objects and lists, without consuming it.
 // It returns 0 if there is none.
 func (d *Decoder) Next() byte {
-	var first [1]byte
-	if d.More() {
-		_, _ = d.Buffered().Read(first[:]) // More has found a byte
+	if !d.More() {
+		return 0
 	}
-	return first[0]
+	var first [1]byte
+	for rest := d.Buffered(); ; { // More leaves the white space before the value unread
+		if n, _ := rest.Read(first[:]); n == 0 {
+			return 0
+		}
+		if !strings.ContainsRune(whiteSpace, rune(first[0])) {
+			return first[0]
+		}
+	}
 }
 
 // Object calls field for each key of the next object. field must consume the value. null is an

@@ -59,7 +59,7 @@ func Open(servers []constant.ServerConfig, cfg constant.ClientConfig, group stri
 		listener: listener, connection: connection, started: make(chan struct{}), stopListening: stopListening,
 	}
 	c.disconnect = sync.OnceFunc(func() {
-		naming.CloseExclusively(c.connection.Shutdown)
+		c.connection.Shutdown()
 		cancel()
 	})
 	go func() {

@@ -1,6 +1,5 @@
-// Package nacostls checks TLS settings before nacos-sdk-go uses them. nacos-sdk-go 2.3.5 ends the
-// process if it cannot load a key pair. It ignores a CA file that it cannot read, and a server name
-// for its gRPC connections. Without a CA file, it logs in without verifying the server.
+// Package nacostls checks TLS settings before nacos-sdk-go uses them. nacos-sdk-go 2.3.6 only logs a
+// file that it cannot load. Without a CA file, it logs in without verifying the server.
 package nacostls
 
 import (
@@ -95,7 +94,7 @@ func (s *Setting) readEnvironment() {
 func (s *Setting) check() error {
 	c := &s.TLS
 	if c.ServerNameOverride != "" {
-		return newFieldError("TLS.ServerNameOverride", "nacos-sdk-go ignores this setting; use the name in the server's certificate as the host of the address")
+		return newFieldError("TLS.ServerNameOverride", "is not supported; use the name in the server's certificate as the host of the address")
 	}
 	if c.CaFile != "" && c.TrustAll {
 		return newFieldError("TLS.TrustAll", "cannot be combined with a CA file; unset one of them")

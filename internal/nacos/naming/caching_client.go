@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/nacos-group/nacos-sdk-go/v2/clients/naming_client"
 	"github.com/nacos-group/nacos-sdk-go/v2/clients/naming_client/naming_cache"
@@ -30,7 +31,6 @@ var (
 // persistent instances, because those need the library's HTTP layer, which opens the UDP port.
 //
 // OpenCaching may wait for the server. While an address server lists no servers, the client behaves as in an outage.
-// Its CloseClient needs no [CloseExclusively].
 func OpenCaching(servers []constant.ServerConfig, client constant.ClientConfig) naming_client.INamingClient {
 	c := &cachingClient{attempt.Lazy[*Client]{
 		Open:  func() (*Client, error) { return Open(slices.Clone(servers), client) },
@@ -200,8 +200,11 @@ func (c *cachingClient) ServerHealthy() bool {
 	return err == nil && IsConnected(connection.Proxy)
 }
 
+// maxCloseTime is the longest wait for a client that hangs while it closes.
+const maxCloseTime = 2 * time.Second
+
 func (c *cachingClient) CloseClient() {
-	ctx, cancel := context.WithTimeout(context.Background(), maxCloseLockTime)
+	ctx, cancel := context.WithTimeout(context.Background(), maxCloseTime)
 	defer cancel()
 	_ = c.lazy.Shutdown(ctx) // it then continues in the background
 }

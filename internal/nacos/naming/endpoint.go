@@ -18,7 +18,7 @@ const maxServerListBytes = 1 << 20 // limit for the response of an address serve
 
 // CheckEndpoint returns an error while the address server of the client lists no servers. It
 // returns nil if the client has fixed servers or no address server. A client of nacos-sdk-go
-// (v2.3.5) that starts without servers never connects, so call CheckEndpoint before you create one.
+// (v2.3.6) that starts without servers never connects, so call CheckEndpoint before you create one.
 func CheckEndpoint(servers []constant.ServerConfig, client constant.ClientConfig) error {
 	if len(servers) > 0 || client.Endpoint == "" {
 		return nil

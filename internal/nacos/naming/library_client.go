@@ -61,6 +61,10 @@ func (p clientProxy) Subscribe(service, group, clusters string) (model.Service, 
 	return list, err
 }
 
+func (p clientProxy) IsSubscribed(service, group, clusters string) bool {
+	return p.sender.IsSubscribed(service, group, clusters)
+}
+
 func (p clientProxy) Unsubscribe(service, group, clusters string) error {
 	p.sender.Lists.StopUpdateIfContain(util.GetGroupName(service, group), clusters)
 	return p.sender.Unsubscribe(service, group, clusters)

@@ -41,6 +41,7 @@ func Open(servers []constant.ServerConfig, client constant.ClientConfig) (*Clien
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	holder := naming_cache.NewServiceInfoHolder(client.NamespaceId, client.CacheDir, client.UpdateCacheWhenEmpty, client.NotLoadCacheAtStart)
+	holder.Close() // see StopCacheFiles
 	if OpenSimulated != nil {
 		return &Client{Proxy: OpenSimulated(client, holder.ProcessService), serviceInfoCache: holder, namespace: client.NamespaceId, ctx: ctx, cancel: cancel}, nil
 	}
@@ -56,7 +57,6 @@ func Open(servers []constant.ServerConfig, client constant.ClientConfig) (*Clien
 		cancel()
 		return nil, fmt.Errorf("nacos: %w", err)
 	}
-	BreakDeadlocks(proxy)
 	AwaitFirstConnect(proxy)
 	c := &Client{Proxy: proxy, serviceInfoCache: holder, namespace: client.NamespaceId, ctx: ctx, cancel: cancel}
 	if s := senderOf(proxy); s != nil {
@@ -159,6 +159,6 @@ func (c *Client) Follow(group, service string, changed func()) (stop func(), err
 // Close ends the connection. It may hang if the server is unreachable.
 func (c *Client) Close() {
 	c.reconnectGate.close()
-	CloseExclusively(c.CloseClient)
+	c.CloseClient()
 	c.cancel()
 }

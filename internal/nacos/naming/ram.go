@@ -14,7 +14,7 @@ import (
 const defaultRoleSessionName = "bluegreen"
 
 // RAMConfigWithDefaults returns a copy of Alibaba Cloud's credentials with the defaults; nil for nil. It returns
-// an error for settings that nacos-sdk-go v2.3.5 would ignore. It sends no requests.
+// an error for settings that nacos-sdk-go v2.3.6 would ignore. It sends no requests.
 func RAMConfigWithDefaults(given *constant.RamConfig, accessKey string) (*constant.RamConfig, error) {
 	if given == nil {
 		return nil, nil

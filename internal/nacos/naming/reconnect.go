@@ -10,7 +10,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/nacos/private"
 )
 
-// Each connection of nacos-sdk-go v2.3.5 reconnects in a loop of its own, about 35 times in the first
+// Each connection of nacos-sdk-go v2.3.6 reconnects in a loop of its own, about 35 times in the first
 // minute of an outage. The library has no setting for that. The SDK needs several connections to the
 // same servers, and together they would add to the load of a server that is already too slow.
 

@@ -59,7 +59,7 @@ func TestIsConnectedSendsNothing(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer CloseExclusively(c.CloseClient)
+	defer c.CloseClient()
 	server.Refuse(true)
 	eventually.True(t, "the client has lost its connection", func() bool { return !IsConnected(c) })
 	if n := requests.Load(); n != 0 {

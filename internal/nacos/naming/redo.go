@@ -9,7 +9,7 @@ import (
 // AwaitFirstConnect blocks until a new client has handled its first connect. The client comes from
 // clients.NewNamingClient or naming_grpc.NewNamingGrpcProxy.
 //
-// After each connect, nacos-sdk-go v2.3.5 repeats all registrations in the background. If that
+// After each connect, nacos-sdk-go v2.3.6 repeats all registrations in the background. If that
 // goroutine is late, it restores a value that the caller has already replaced. The library has no
 // signal for its end, so AwaitFirstConnect queues events without an effect behind the connect.
 func AwaitFirstConnect(client any) { awaitEvents(client) }

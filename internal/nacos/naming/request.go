@@ -52,7 +52,7 @@ func classifyResponse(response rpc_response.IResponse, err error) error {
 	switch _, isFromGRPC := status.FromError(err); {
 	case err == nil && response.IsSuccess():
 		return nil
-	case err == nil:
+	case response != nil && !response.IsSuccess(): // for missing rights, nacos-sdk-go returns an error too
 		return refusal.FromAnswer(response.GetErrorCode(), response.GetMessage())
 	case isFromGRPC, IsConnectionError(err), refusal.ClassOf(err) != refusal.None:
 		return err

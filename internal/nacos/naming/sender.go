@@ -19,7 +19,7 @@ import (
 
 // sender is a [Proxy] that sends requests on the connection of a naming client, and returns each refusal as an error.
 //
-// Defect: nacos-sdk-go v2.3.5 reports a refused write as false, and a refused read as an empty list. It
+// Defect: nacos-sdk-go v2.3.6 reports most refused writes as false, and most refused reads as an empty list. It
 // drops the code and the message. After a reconnect, it repeats registrations and subscriptions only once,
 // even before its login, and ignores their results.
 //
@@ -123,6 +123,12 @@ func (s *sender) QueryInstancesOfService(service, group, clusters string, udpPor
 		return nil, err
 	}
 	return &answer.ServiceInfo, nil
+}
+
+// IsSubscribed reports whether the subscription is repeated after a reconnect. The library's method knows only the
+// subscriptions that the library itself has sent.
+func (s *sender) IsSubscribed(service, group, clusters string) bool {
+	return s.Redo.IsSubscriberCached(util.GetServiceCacheKey(util.GetGroupName(service, group), clusters))
 }
 
 // Subscribe forgets a new subscription that the server refuses, so that the next call sends it again.

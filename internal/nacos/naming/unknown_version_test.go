@@ -35,7 +35,7 @@ func TestClientsWorkWithoutPrivatePartsOfUnknownVersion(t *testing.T) {
 		ok, _ := c.RegisterInstance("order", "g", model.Instance{Ip: "127.0.0.1", Port: 1, Weight: 1, Ephemeral: true})
 		return ok && IsConnected(c.Proxy)
 	})
-	if private.ConnectionOf(c.Proxy) != nil || private.ConnectionPool() != nil {
+	if private.ConnectionOf(c.Proxy) != nil {
 		t.Error("private parts of an unknown version are accessible")
 	}
 	c.Close()
@@ -44,20 +44,11 @@ func TestClientsWorkWithoutPrivatePartsOfUnknownVersion(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// Without the library's lock, a real close could race with the client's goroutines.
-	defer func() { private.Library = known; CloseConfig(configClient) }()
+	defer configClient.CloseClient()
 	if IsConfigDisconnected(configClient) {
 		t.Error("the config client counts as disconnected")
-	}
-	isClosed := false
-	if CloseConfig(closeFunc(func() { isClosed = true })); !isClosed {
-		t.Error("CloseConfig did not call CloseClient")
 	}
 	if got := strings.Count(log.String(), "module="+known.Module+" version="); got != 1 {
 		t.Errorf("got %d warnings, want 1: %s", got, &log)
 	}
 }
-
-type closeFunc func()
-
-func (f closeFunc) CloseClient() { f() }

@@ -59,7 +59,4 @@ func checkShape() error {
 //
 //   - Only constructors write the layers, settings and context of a client, and the SDK only reads them.
 //   - Events, reconnects, listeners and remembered requests are channels, atomic.Value and ConcurrentMap.
-//   - The SDK accesses the status of a connection atomically, as the library does to change it. The library reads it
-//     without synchronization only for the text of an error.
-//   - The connection pool needs the library's lock, so the SDK uses it only in the tested version. The branch master
-//     takes that lock itself.
+//   - The SDK accesses the status of a connection atomically, as the library does to change it.

@@ -26,7 +26,7 @@ const envTrustedModules = "BLUE_GREEN_TRUSTED_MODULES"
 type Library struct {
 	// Module is the module path.
 	Module string
-	// KnownVersions lists the versions whose private parts are known, such as "v2.3.5".
+	// KnownVersions lists the versions whose private parts are known, such as "v2.3.6".
 	KnownVersions []string
 	// CheckShape returns an error unless the private parts have the expected names and types. With it, other versions
 	// count as known too. Leave it nil for parts whose safety does not follow from their shape.

@@ -37,7 +37,7 @@ func TestLinkedVersionHonoursReplaceAndFallsBackToSourcePath(t *testing.T) {
 }
 
 func TestOnlyUnknownVersionWarnsAndOnlyOnce(t *testing.T) {
-	for version, wantWarnings := range map[string]int{"v3.0.5": 0, "v3.0.0": 1} {
+	for version, wantWarnings := range map[string]int{"v3.0.6": 0, "v3.0.0": 1} {
 		var out strings.Builder
 		log := slog.New(slog.NewTextHandler(&out, nil))
 		lib := &Library{Module: "go.yaml.in/yaml/v3", KnownVersions: []string{version}, SampleFunc: yaml.Marshal}
@@ -46,7 +46,7 @@ func TestOnlyUnknownVersionWarnsAndOnlyOnce(t *testing.T) {
 				t.Errorf("tested version %s: got known=%t, want %t", version, got, want)
 			}
 		}
-		if got := strings.Count(out.String(), "version=v3.0.5"); got != wantWarnings {
+		if got := strings.Count(out.String(), "version=v3.0.6"); got != wantWarnings {
 			t.Errorf("tested version %s: got %d warnings, want %d: %s", version, got, wantWarnings, &out)
 		}
 	}
@@ -71,7 +71,7 @@ func TestShapeDecidesUnlessTheVersionIsUnsafe(t *testing.T) {
 		wantReason string
 	}{
 		{"same shape", CheckField[int](node, "Alias", "Line"), nil, ""},
-		{"unsafe version", nil, []string{"v3.0.5"}, "known to be unsafe"},
+		{"unsafe version", nil, []string{"v3.0.6"}, "known to be unsafe"},
 		{"missing field", CheckField[int](node, "Row"), nil, "has no field Row"},
 		{"other type", CheckField[int32](node, "Line"), nil, "int instead of int32"},
 		{"other kind", CheckField[int](node, "Line", "Number"), nil, "int is not a struct"},
@@ -82,8 +82,8 @@ func TestShapeDecidesUnlessTheVersionIsUnsafe(t *testing.T) {
 		if want := tt.wantReason == ""; lib.IsKnown() != want || (len(losses) == 0) != want {
 			t.Fatalf("%s: got known=%t and the losses %v, want known=%t", tt.name, lib.IsKnown(), losses, want)
 		}
-		if len(losses) > 0 && (losses[0].Version != "v3.0.5" || !strings.Contains(losses[0].Reason, tt.wantReason)) {
-			t.Errorf("%s: got %+v, want v3.0.5 and %q", tt.name, losses[0], tt.wantReason)
+		if len(losses) > 0 && (losses[0].Version != "v3.0.6" || !strings.Contains(losses[0].Reason, tt.wantReason)) {
+			t.Errorf("%s: got %+v, want v3.0.6 and %q", tt.name, losses[0], tt.wantReason)
 		}
 	}
 }

@@ -82,6 +82,10 @@ func newHTTPCluster(t *testing.T, p protocol) *httpCluster {
 			if next.ServeHTTP(w, r); r.Pattern != "" {
 				x.note("an outer handler sees", r.Pattern, r.PostForm, r.MultipartForm != nil)
 			}
+			// The HTTP/2 server of Go 1.27 looks for the form in a copy of the request, and so leaves its files.
+			if r.ProtoMajor == 2 && r.MultipartForm != nil {
+				_ = r.MultipartForm.RemoveAll()
+			}
 		})
 	}
 	return c

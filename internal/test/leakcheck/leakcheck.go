@@ -19,7 +19,7 @@ const (
 	rocketMQPackagePrefix = "github.com/apache/rocketmq-client-go/v2/"
 )
 
-// knownNacosLeaks lists functions that nacos-sdk-go (v2.3.5) leaves running in goroutines after a client was
+// knownNacosLeaks lists functions that nacos-sdk-go (v2.3.6) leaves running in goroutines after a client was
 // closed. A client that a test forgets to close is still detected, because it has other goroutines
 // that end only with it.
 var knownNacosLeaks = []string{

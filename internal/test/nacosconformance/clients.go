@@ -81,8 +81,7 @@ func (s *suite) namingClient(t testing.TB, namespace string) retryingNamingClien
 	if err != nil {
 		t.Fatalf("new naming client: %v", err)
 	}
-	t.Cleanup(func() { closeInBackground(retryingNamingClient{c}.CloseClient) })
-	naming.BreakDeadlocks(c)
+	t.Cleanup(func() { closeInBackground(c.CloseClient) })
 	naming.AwaitFirstConnect(c)
 	return retryingNamingClient{c}
 }
@@ -93,7 +92,7 @@ func (s *suite) configClient(t testing.TB, namespace string) config_client.IConf
 	if err != nil {
 		t.Fatalf("new config client: %v", err)
 	}
-	t.Cleanup(func() { closeInBackground(func() { naming.CloseConfig(c) }) })
+	t.Cleanup(func() { closeInBackground(c.CloseClient) })
 	return c
 }
 

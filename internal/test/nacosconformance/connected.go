@@ -51,5 +51,3 @@ func (c retryingNamingClient) Subscribe(p *vo.SubscribeParam) error {
 	_, err := retryUntilConnected(func() (struct{}, error) { return struct{}{}, c.INamingClient.Subscribe(p) })
 	return err
 }
-
-func (c retryingNamingClient) CloseClient() { naming.CloseExclusively(c.INamingClient.CloseClient) }

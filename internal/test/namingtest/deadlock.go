@@ -16,8 +16,8 @@ type FailingServer interface {
 	FailNext(requestType string, n int)
 }
 
-// CheckRecovery causes the deadlock that naming.BreakDeadlocks describes. It fails the test unless
-// the client then registers again.
+// CheckRecovery fills the channels of events and of reconnects, on which two goroutines of nacos-sdk-go could wait for
+// each other. It fails the test unless the client then registers again.
 func CheckRecovery(t testing.TB, server FailingServer, client any) {
 	t.Helper()
 	proxy, connection := private.Proxy(client), private.ConnectionOf(client)

@@ -18,14 +18,6 @@ import (
 // Open connects to a server until the test ends.
 func Open(t testing.TB, host string, port uint64) naming_client.INamingClient {
 	t.Helper()
-	client := OpenPlain(t, host, port)
-	naming.BreakDeadlocks(client)
-	return client
-}
-
-// OpenPlain is like Open, but the client may stay in a deadlock after a restart of the server.
-func OpenPlain(t testing.TB, host string, port uint64) naming_client.INamingClient {
-	t.Helper()
 	client, err := clients.NewNamingClient(vo.NacosClientParam{
 		ServerConfigs: []constant.ServerConfig{*constant.NewServerConfig(host, port)},
 		ClientConfig: constant.NewClientConfig(constant.WithTimeoutMs(5000), constant.WithNotLoadCacheAtStart(true), constant.WithUsername(login.User), constant.WithPassword(login.Password),
@@ -34,7 +26,7 @@ func OpenPlain(t testing.TB, host string, port uint64) naming_client.INamingClie
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { naming.CloseExclusively(client.CloseClient) })
+	t.Cleanup(client.CloseClient)
 	naming.AwaitFirstConnect(client)
 	return client
 }

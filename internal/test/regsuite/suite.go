@@ -73,7 +73,7 @@ type watcher struct {
 }
 
 // maxListAge is the age of the last list from which a watcher queries the server itself. With
-// nacos-sdk-go v2.3.5, the first list may arrive after a newer push.
+// nacos-sdk-go v2.3.6, the first list may arrive after a newer push.
 const maxListAge = 10 * time.Second
 
 func watch(t *testing.T, target Target, service string) *watcher {

@@ -53,8 +53,21 @@ func writeLocalFlags(b *strings.Builder, cmd *cobra.Command) {
 			own.AddFlag(f)
 		}
 	})
-	writeSection(b, "Flags:", own.FlagUsages())
-	writeSection(b, "Flags for the waits for processes (the defaults suit most fleets):", waits.FlagUsages())
+	writeSection(b, "Flags:", formatFlags(own, 0))
+	writeSection(b, "Flags for the waits for processes (the defaults suit most fleets):", formatFlags(waits, 0))
+}
+
+// formatFlags returns the lines that describe the flags. They are wrapped at width, unless that is 0.
+func formatFlags(flags *pflag.FlagSet, width int) string {
+	shown := pflag.NewFlagSet("", pflag.ContinueOnError)
+	flags.VisitAll(func(f *pflag.Flag) {
+		plain := *f
+		if f.Value.Type() == "bool" { // without its method IsBoolFlag, pflag adds no "[=true|false]" to the name
+			plain.Value = struct{ pflag.Value }{f.Value}
+		}
+		shown.AddFlag(&plain)
+	})
+	return shown.FlagUsagesWrapped(width)
 }
 
 // formatHelp returns the help of a command, from the usage line on.
@@ -118,7 +131,7 @@ func writeGlobalFlags(b *strings.Builder, cmd *cobra.Command) {
 			described.AddFlag(f)
 		}
 	})
-	writeSection(b, "Global Flags:", described.FlagUsages())
+	writeSection(b, "Global Flags:", formatFlags(described, 0))
 	const namesPerLine = 6
 	var lines strings.Builder
 	for names := range slices.Chunk(connection, namesPerLine) {

@@ -101,7 +101,7 @@ func describeFlags(cmd *cobra.Command, isListed func(*pflag.Flag) bool) string {
 			listed.AddFlag(f)
 		}
 	})
-	return listed.FlagUsagesWrapped(screenWidth)
+	return formatFlags(listed, screenWidth)
 }
 
 // FormatRow returns a label and a text next to it. The text continues in its column if the screen is too narrow.
