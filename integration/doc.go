@@ -3,6 +3,6 @@
 // dependencies of the tests do not become dependencies of services.
 //
 // All tests run with plain `go test ./...`. If the machine lacks a requirement (Maven, or a JDK of
-// at least version 17), the tests are skipped with a message. With BLUEGREEN_REQUIRE_REAL=1 in the
+// at least version 25), the tests are skipped with a message. With BLUEGREEN_REQUIRE_REAL=1 in the
 // environment they fail instead.
 package integration

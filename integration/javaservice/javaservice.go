@@ -13,7 +13,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/bluegreen-go/bluegreen/integration/internal/dubbojava"
 	"github.com/bluegreen-go/bluegreen/integration/internal/javabundle"
 	"github.com/bluegreen-go/bluegreen/integration/loopback"
 )
@@ -21,6 +20,8 @@ import (
 var (
 	//go:embed java/FaultFilter.java
 	faultFilter []byte
+	//go:embed dubbo.sha256
+	dubboChecksums []byte
 	//go:embed spring.sha256
 	springChecksums []byte
 )
@@ -37,7 +38,7 @@ var (
 	Dubbo = Example{
 		folder: "dubbo",
 		extras: javabundle.Bundle{
-			Checksums: dubbojava.Bundle("", nil).Checksums,
+			Checksums: dubboChecksums,
 			Sources:   map[string][]byte{"bluegreen/integration/FaultFilter.java": faultFilter},
 			Resources: map[string][]byte{"META-INF/dubbo/org.apache.dubbo.rpc.Filter": []byte("fault=bluegreen.integration.FaultFilter\n")},
 		},

@@ -6,7 +6,7 @@
 //
 // The first line on standard output is the address of Nacos, the second that of the name server.
 //
-// It needs Maven and a JDK of at least version 17. With Docker, compose.yaml in the integration
+// It needs Maven and a JDK of at least version 25. With Docker, compose.yaml in the integration
 // folder starts the same Nacos. The servers have no access control, so use them only for
 // development.
 package main

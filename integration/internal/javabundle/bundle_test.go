@@ -115,7 +115,7 @@ func TestOldJavaIsRefused(t *testing.T) {
 
 func TestChecksumMismatchIsNotMissingError(t *testing.T) {
 	t.Setenv("XDG_CACHE_HOME", t.TempDir())
-	installFakeCommand(t, "java", `echo 'openjdk version "17.0.1" 2021-10-19' >&2`)
+	installFakeCommand(t, "java", `echo 'openjdk version "25.0.1" 2025-10-21' >&2`)
 	installFakeCommand(t, "mvn", "mkdir lib && printf y > lib/a.jar")
 	_, err := Bundle{Name: "x", Checksums: fmt.Appendf(nil, "%s  a.jar\n", checksumOfLetterX)}.Resolve(t.Context())
 	var missing *MissingError
@@ -149,7 +149,7 @@ func TestJarChangedAfterVerificationIsDetected(t *testing.T) {
 
 func TestDownloadErrorIncludesMavenOutput(t *testing.T) {
 	t.Setenv("XDG_CACHE_HOME", t.TempDir())
-	installFakeCommand(t, "java", `echo 'openjdk version "17.0.1" 2021-10-19' >&2`)
+	installFakeCommand(t, "java", `echo 'openjdk version "25.0.1" 2025-10-21' >&2`)
 	installFakeCommand(t, "mvn", "echo no such host; exit 1")
 	_, err := Bundle{Name: "x"}.Resolve(t.Context())
 	var missing *MissingError

@@ -11,7 +11,7 @@ import (
 )
 
 // minJavaVersion is the minimum Java version for the servers.
-const minJavaVersion = 17
+const minJavaVersion = 25
 
 // ForbidSkipEnv is the environment variable that makes tests fail, instead of being skipped, if this
 // machine lacks a requirement. Its value must be "1".
