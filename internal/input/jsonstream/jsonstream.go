@@ -72,7 +72,7 @@ func (d *Decoder) Line(offset int64) int {
 // could not be decoded.
 func (d *Decoder) NextLine() int {
 	rest, _ := io.ReadAll(d.Buffered()) // reading from memory cannot fail
-	return d.Line(d.InputOffset() + int64(len(rest)-len(bytes.TrimLeft(rest, ","+whiteSpace))))
+	return d.Line(d.bytesRead - int64(len(bytes.TrimLeft(rest, ","+whiteSpace))))
 }
 
 // Next returns the first byte of the next value outside of objects and lists, without consuming it.
