@@ -43,7 +43,8 @@ var (
 			Resources: map[string][]byte{"META-INF/dubbo/org.apache.dubbo.rpc.Filter": []byte("fault=bluegreen.integration.FaultFilter\n")},
 		},
 		flags: `"-Ddubbo.registry.address=nacos://$BLUE_GREEN_NACOS_ADDR?namespace=$BLUE_GREEN_REGISTRY_NAMESPACE" -Ddubbo.protocol.port=${LISTEN#*:}` +
-			` -Ddubbo.consumer.timeout=10000 -Ddubbo.consumer.retries=0`, // retries would hide a lost call
+			` -Ddubbo.consumer.timeout=10000 -Ddubbo.consumer.retries=0` + // retries would hide a lost call
+			` -XX:+BytecodeVerificationRemote`, // as by default; only then does Dubbo skip its extensions that lack their libraries
 	}
 	Spring = Example{
 		folder: "spring",
