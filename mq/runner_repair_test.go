@@ -33,7 +33,7 @@ func TestEachReleaseRereadsTheBrokers(t *testing.T) {
 			t.Fatal(err)
 		}
 		client := sdktest.NewClient(t, sdk.Identity{Service: "stock", Color: sdk.Blue}, source)
-		driver := &countingRepairer{failingDriver: failingDriver{Driver: &fakeDriver{broker: &fakeBroker{}}}}
+		driver := &countingRepairer{Driver: &fakeDriver{broker: &fakeBroker{}}}
 		Run(client, Follow(client), "stock", []string{"orders"}, driver)
 		const maxInterval, maxDelay = 10 * time.Second, 2500 * time.Millisecond
 		time.Sleep(100*maxInterval + 1)

@@ -56,7 +56,7 @@ func TestNewSubscriberGetsCurrentList(t *testing.T) {
 // TestPushDuringInitialReadIsDeliveredLast checks that a push is delivered last if it arrives while
 // the current list is read.
 func TestPushDuringInitialReadIsDeliveredLast(t *testing.T) {
-	inner := &namingThatPushesDuringRead{namingWithoutPushes: namingWithoutPushes{fakeNaming: newFakeNaming()}}
+	inner := &namingThatPushesDuringRead{fakeNaming: newFakeNaming()}
 	inner.otherClientInstances[service] = []model.Instance{{Port: 1}}
 	n := &Naming{INamingClient: inner}
 	var last []uint64

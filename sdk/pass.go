@@ -78,10 +78,10 @@ func parsePublicKey(text string) (ed25519.PublicKey, error) {
 // reason. A pass for another channel is ignored without a reason. The cheap checks come first,
 // because any client can send a pass.
 func (c *compiledChannel) colorForPass(text string, now func() time.Time) (Color, Ignored) {
-	signed, signature, ok := cutLast(text)
-	head, end, ok2 := cutLast(signed)
-	head, colorName, ok3 := cutLast(head)
-	name, channel, ok4 := cutLast(head)
+	signed, signature, ok := strings.CutLast(text, "~")
+	head, end, ok2 := strings.CutLast(signed, "~")
+	head, colorName, ok3 := strings.CutLast(head, "~")
+	name, channel, ok4 := strings.CutLast(head, "~")
 	until, err := strconv.ParseInt(end, 10, 64)
 	color, colorErr := ParseColor(colorName)
 	switch {
@@ -99,15 +99,6 @@ func (c *compiledChannel) colorForPass(text string, now func() time.Time) (Color
 		return Neutral, IgnoredOut
 	}
 	return color, 0
-}
-
-// cutLast splits s at the last "~".
-func cutLast(s string) (before, after string, ok bool) {
-	i := strings.LastIndexByte(s, '~')
-	if i < 0 {
-		return s, "", false
-	}
-	return s[:i], s[i+1:], true
 }
 
 // isGuest reports whether the pass belongs to a current guest. It also compares the expiry, so

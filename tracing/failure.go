@@ -93,7 +93,7 @@ func (t *Trail) countAttempt(ctx context.Context, d sdk.Decision, service string
 	if counts == nil {
 		return
 	}
-	r := outcome.Request{Key: outcome.Key{Kind: outcome.Attempt, Color: outcome.Color(d.Color), Name: service}, Seed: uint32(t.seed), HasFailed: result.Failed}
+	r := outcome.Request{Kind: outcome.Attempt, Color: outcome.Color(d.Color), Name: service, Seed: uint32(t.seed), HasFailed: result.Failed}
 	if r.Kind = result.kindIn(counts, outcome.Attempt); r.Kind.IsCut() && result.Cause == outcome.Incomplete {
 		r.Kind = r.Kind.Midway()
 	}

@@ -268,7 +268,7 @@ func (h *handler) beginRequest(r *http.Request, v visitor, isProbe bool) (*http.
 
 // describeRequest returns what the rules need to decide a request that begins here.
 func (h *handler) describeRequest(rules *sdk.Rules, r *http.Request, v visitor) rootRequest {
-	request := rootRequest{Request: sdk.Request{Visitor: v.id, Now: time.Now}, isNewVisitor: v.isNew, httpRequest: r}
+	request := rootRequest{Visitor: v.id, Now: time.Now, isNewVisitor: v.isNew, httpRequest: r}
 	if rules.Asks() {
 		if request.Attributes = h.attributes(r); request.Attributes == nil {
 			request.Attributes = attributesFromContext(r.Context())

@@ -135,7 +135,7 @@ func (t *Tracer) StartIn(ctx context.Context, lane string, attributes sdk.Attrib
 	if attributes == nil && rules.Asks() {
 		attributes = attributesFromContext(ctx)
 	}
-	return t.newRootTrail(ctx, rules, lane, rootRequest{Request: sdk.Request{Attributes: attributes, Now: time.Now}})
+	return t.newRootTrail(ctx, rules, lane, rootRequest{Attributes: attributes, Now: time.Now})
 }
 
 // rootRequest is a request that begins here.

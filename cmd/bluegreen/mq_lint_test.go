@@ -67,7 +67,7 @@ func TestLintMessages(t *testing.T) {
 			t.Fatal(err)
 		}
 		entry := func(service, channel string) mq.Entry {
-			return mq.Entry{Service: service, Subscription: mq.Subscription{Group: service, Topic: "orders"}, Channel: channel}
+			return mq.Entry{Service: service, Group: service, Topic: "orders", Channel: channel}
 		}
 		h, err := start.Open(mq.NewMark(), entry("order", "nightly"), entry("payment", "nightly"), entry("mail", "checkout"))
 		if err != nil {

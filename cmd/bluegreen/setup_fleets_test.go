@@ -81,8 +81,8 @@ var faultyFleets = map[string]faultyFleet{
 		f.edit("gateway", func(r *sdk.Report) {
 			slot := outcome.SlotOf(time.Now())
 			calls := outcome.Stream{
-				Key:       outcome.Key{Kind: outcome.Attempt, Color: outcome.Color(sdk.Blue), Name: "payment"},
-				Intervals: []outcome.Interval{{From: slot, To: slot + 1, Counts: outcome.Counts{Ended: 70}}},
+				Kind: outcome.Attempt, Color: outcome.Color(sdk.Blue), Name: "payment",
+				Intervals: []outcome.Interval{{From: slot, To: slot + 1, Ended: 70}},
 			}
 			h := outcome.History{CompleteUntil: time.Now(), Streams: []outcome.Stream{calls}}
 			r.Channels[0].Blind, r.Channels[0].Outcomes = []string{"payment/green"}, h.Text()
@@ -335,7 +335,7 @@ func (f *testFleet) consume(processes, group string, topics ...string) {
 func (f *testFleet) migrate(service, channel string) {
 	h, err := mq.ParseHistory("")
 	f.must(err)
-	h, err = h.Open(mq.NewMark(), mq.Entry{Service: service, Subscription: mq.Subscription{Group: service, Topic: "orders"}, Channel: channel})
+	h, err = h.Open(mq.NewMark(), mq.Entry{Service: service, Group: service, Topic: "orders", Channel: channel})
 	f.must(err)
 	text, err := h.Document()
 	f.must(err)

@@ -152,7 +152,7 @@ func (s *shop) apply(m manifests, further ...string) {
 
 func (s *shop) setCollectTime(duration string) {
 	s.t.Helper()
-	ch := &v1alpha1.Channel{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: channelName}}
+	ch := &v1alpha1.Channel{Namespace: namespace, Name: channelName}
 	must(s.t, s.Client.Patch(s.t.Context(), ch, client.RawPatch(types.MergePatchType, fmt.Appendf(nil, `{"spec":{"collect":%q}}`, duration))))
 }
 

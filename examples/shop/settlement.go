@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/examples/shop/internal/tally"
-	"github.com/bluegreen-go/bluegreen/internal/test/joblog"
 	"github.com/bluegreen-go/bluegreen/job"
 	"github.com/bluegreen-go/bluegreen/job/cron"
 )
@@ -41,9 +40,9 @@ func installSettlement(l *sdkRuntime, spec childSpec, below map[string]*stub, re
 // then stay on the colour of this process. The reports are for the checks of the demo.
 func newSettlementHandler(version string, below map[string]*stub, report *reporter) job.Func {
 	return func(ctx context.Context, item job.Shard) error {
-		run := tally.ShardRun{Entry: joblog.Entry{
+		run := tally.ShardRun{
 			At: time.Now(), Job: item.Job, Shard: item.Number, TriggerTime: item.Fire, Token: item.Token, Cause: string(item.Cause),
-		}}
+		}
 		report.recordShardRun(run)
 		answers, err := callAll(ctx, below, callGraph[call{settlementService, settlementJob}])
 		run.At, run.IsEnd, run.WasCanceled = time.Now(), true, ctx.Err() != nil

@@ -92,7 +92,7 @@ func (w *testSubscription) newHistory(epochs int) *mq.History {
 	mustSucceed(w.t, err)
 	h, err = h.Open(epochMarker(1), mq.Entry{Service: "shop", Subscription: w.subscription, Channel: channelName})
 	for e := 2; e <= epochs && err == nil; e++ {
-		h, err = h.Open(epochMarker(e), mq.Entry{Service: fmt.Sprint(e), Subscription: mq.Subscription{Group: fmt.Sprint(e), Topic: "x"}, Channel: "x"})
+		h, err = h.Open(epochMarker(e), mq.Entry{Service: fmt.Sprint(e), Group: fmt.Sprint(e), Topic: "x", Channel: "x"})
 	}
 	mustSucceed(w.t, err)
 	return h

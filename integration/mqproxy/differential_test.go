@@ -74,7 +74,7 @@ func (c *comparison) startProcess() {
 	t := c.t
 	var entries []mq.Entry
 	for _, topic := range []string{c.name + "-tags", c.name + "-sql"} {
-		entries = append(entries, mq.Entry{Service: serviceName, Subscription: mq.Subscription{Group: c.name, Topic: topic}, Channel: channelName})
+		entries = append(entries, mq.Entry{Service: serviceName, Group: c.name, Topic: topic, Channel: channelName})
 		c.createSubscription(c.name, topic, false)
 	}
 	ch := &sdk.Channel{

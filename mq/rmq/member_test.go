@@ -25,7 +25,7 @@ func TestSkippingAllocatesNothing(t *testing.T) {
 	m := &member{handlerCalls: mq.NewCalls(client, "stock", func(_ context.Context, topic string, s mq.Stamp) (bool, error) {
 		return topic != "orders" || s.Epoch != 1, nil
 	})}
-	msg := &primitive.MessageExt{Message: primitive.Message{Topic: "orders"}}
+	msg := &primitive.MessageExt{Topic: "orders"}
 	msg.WithProperty(tracing.Key, "#7~a:b:16")
 	msg.WithProperty(mq.KeyEpoch, "1.aaaaaaaa")
 	got := testing.AllocsPerRun(200, func() {

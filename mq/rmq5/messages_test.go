@@ -45,7 +45,7 @@ func message() *golang.Message {
 func TestEverySendFormStampsTheMessage(t *testing.T) {
 	start, err := mq.ParseHistory("")
 	must(t, err)
-	history, err := start.Open("aaaaaaaa", mq.Entry{Service: "stock", Subscription: mq.Subscription{Group: "stock", Topic: "orders"}, Channel: "a"})
+	history, err := start.Open("aaaaaaaa", mq.Entry{Service: "stock", Group: "stock", Topic: "orders", Channel: "a"})
 	must(t, err)
 	messages, f := newMessages(t, rmq5.WithHistory(func() *mq.History { return history })), &fakeProducer{}
 	p := messages.Producer(f)

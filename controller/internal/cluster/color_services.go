@@ -44,10 +44,8 @@ func (s *Scope) ApplyColorServices(ctx context.Context, n *Network, f *Frontend)
 func (s *Scope) renderColorService(f *Frontend, color sdk.Color) *corev1.Service {
 	labels, spec := map[string]string{v1alpha1.LabelChannel: s.Channel, v1alpha1.LabelColor: color.String()}, f.Spec.DeepCopy()
 	service := &corev1.Service{
-		ObjectMeta: metav1.ObjectMeta{
-			Name: ColorName(f.Name, color), Namespace: s.Namespace, Labels: labels,
-			OwnerReferences: []metav1.OwnerReference{{APIVersion: "v1", Kind: "Service", Name: f.Name, UID: f.UID}},
-		},
+		Name: ColorName(f.Name, color), Namespace: s.Namespace, Labels: labels,
+		OwnerReferences: []metav1.OwnerReference{{APIVersion: "v1", Kind: "Service", Name: f.Name, UID: f.UID}},
 		Spec: corev1.ServiceSpec{
 			Selector: mergeLabels(spec.Selector, labels), Ports: spec.Ports, IPFamilies: spec.IPFamilies, IPFamilyPolicy: spec.IPFamilyPolicy,
 			SessionAffinity: spec.SessionAffinity, SessionAffinityConfig: spec.SessionAffinityConfig, TrafficDistribution: spec.TrafficDistribution,

@@ -23,12 +23,10 @@ func (s *Scope) renderDeployment(t Target, template *Deployment, total int32) *a
 	r := t.Revision
 	labels := map[string]string{v1alpha1.LabelChannel: s.Channel, v1alpha1.LabelColor: t.Color.String(), v1alpha1.LabelDeployment: r.Deployment}
 	d := &appsv1.Deployment{
-		ObjectMeta: metav1.ObjectMeta{
-			Name: ColorName(r.Deployment, t.Color), Namespace: s.Namespace, Labels: labels,
-			Annotations: map[string]string{
-				annotationService: r.Service, annotationVersion: r.Version, annotationTotal: strconv.Itoa(int(total)),
-				annotationCapacity: t.Scale.Capacity.Of(t.Color).String(),
-			},
+		Name: ColorName(r.Deployment, t.Color), Namespace: s.Namespace, Labels: labels,
+		Annotations: map[string]string{
+			annotationService: r.Service, annotationVersion: r.Version, annotationTotal: strconv.Itoa(int(total)),
+			annotationCapacity: t.Scale.Capacity.Of(t.Color).String(),
 		},
 		Spec: *r.Spec.DeepCopy(),
 	}

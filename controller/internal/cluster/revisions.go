@@ -10,7 +10,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -49,8 +48,8 @@ func (s *Scope) Save(ctx context.Context, snapshot *revision.Snapshot) error {
 		return err
 	}
 	stored := &appsv1.ControllerRevision{
-		ObjectMeta: metav1.ObjectMeta{Name: name, Namespace: s.Namespace, Labels: map[string]string{v1alpha1.LabelChannel: s.Channel}},
-		Data:       runtime.RawExtension{Raw: data},
+		Name: name, Namespace: s.Namespace, Labels: map[string]string{v1alpha1.LabelChannel: s.Channel},
+		Data: runtime.RawExtension{Raw: data},
 	}
 	for _, o := range append(slices.Clip(snapshot.Objects), stored) {
 		inheritLabels(o, snapshot.Labels)

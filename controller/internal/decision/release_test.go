@@ -8,7 +8,6 @@ import (
 	"strings"
 	"testing"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 
 	"github.com/bluegreen-go/bluegreen/controller/internal/v1alpha1"
@@ -24,8 +23,8 @@ var (
 
 func newChannelWithPlan(planJSON string) *v1alpha1.Channel {
 	return &v1alpha1.Channel{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "checkout"},
-		Spec:       v1alpha1.ChannelSpec{Plan: &runtime.RawExtension{Raw: []byte(planJSON)}},
+		Namespace: "shop", Name: "checkout",
+		Spec: v1alpha1.ChannelSpec{Plan: &runtime.RawExtension{Raw: []byte(planJSON)}},
 	}
 }
 

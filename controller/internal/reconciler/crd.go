@@ -111,7 +111,7 @@ func newSampleChannel(object *v1alpha1.Channel) *v1alpha1.Channel {
 	const text = "sample"
 	rejected := []v1alpha1.RejectedChange{{Service: text, Version: text, KeptVersion: text, Release: text, Reason: text, Cause: text}}
 	return &v1alpha1.Channel{
-		ObjectMeta: metav1.ObjectMeta{Namespace: object.Namespace, Name: object.Name},
+		Namespace: object.Namespace, Name: object.Name,
 		Spec: v1alpha1.ChannelSpec{
 			Deployments: object.Spec.Deployments, Collect: &metav1.Duration{Duration: defaultCollect}, Plan: &runtime.RawExtension{Raw: []byte("{}")},
 			Secrets: v1alpha1.SecretsLive, SyncID: text,

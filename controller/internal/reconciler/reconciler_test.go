@@ -110,8 +110,8 @@ func TestExitedPodIsDeadUnlessItsNodeIsUnreachable(t *testing.T) {
 		must(t, f.client.Status().Update(t.Context(), pod))
 	}
 	must(t, f.client.Create(t.Context(), &corev1.Node{
-		ObjectMeta: metav1.ObjectMeta{Name: "node-blue"},
-		Status:     corev1.NodeStatus{Conditions: []corev1.NodeCondition{{Type: corev1.NodeReady, Status: corev1.ConditionUnknown}}},
+		Name:   "node-blue",
+		Status: corev1.NodeStatus{Conditions: []corev1.NodeCondition{{Type: corev1.NodeReady, Status: corev1.ConditionUnknown}}},
 	}))
 	if got, want := f.view().Inventory().Alive[serviceName], []string{"blue"}; !slices.Equal(got, want) {
 		t.Errorf("got the live hosts %q, want %q", got, want)
@@ -144,7 +144,7 @@ func TestImportedVariablesReplaceTheSettingsOfTheController(t *testing.T) {
 	f.scope.Env = []corev1.EnvVar{{Name: "BLUE_GREEN_NACOS_ADDR", Value: "a"}, {Name: "BLUE_GREEN_NACOS_GROUP", Value: "b"}}
 	must(t, f.client.Create(t.Context(), &corev1.ConfigMap{ObjectMeta: named("common"), Data: map[string]string{"NACOS_ADDR": "own"}}))
 	f.editTemplate(func(s *appsv1.DeploymentSpec) {
-		s.Template.Spec.Containers[0].EnvFrom = []corev1.EnvFromSource{{Prefix: "BLUE_GREEN_", ConfigMapRef: &corev1.ConfigMapEnvSource{LocalObjectReference: corev1.LocalObjectReference{Name: "common"}}}}
+		s.Template.Spec.Containers[0].EnvFrom = []corev1.EnvFromSource{{Prefix: "BLUE_GREEN_", ConfigMapRef: &corev1.ConfigMapEnvSource{Name: "common"}}}
 	})
 	f.deploy(sdk.Blue, "v1", idleScale)
 	if got := f.view().Deployments["order-blue"].Spec.Template.Spec.Containers[0].Env; slices.Contains(got, f.scope.Env[0]) || !slices.Contains(got, f.scope.Env[1]) {

@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -43,7 +42,7 @@ func (w *statusWriter) storeMemory(ctx context.Context, object *v1alpha1.Channel
 	patch, err := json.Marshal(map[string]any{"status": map[string]any{
 		"rejected": m.Rejected, "rejectedEarlier": m.RejectedEarlier, "revertedRelease": m.RevertedRelease, "interruptedRelease": m.InterruptedRelease,
 	}})
-	stored := &v1alpha1.Channel{ObjectMeta: metav1.ObjectMeta{Namespace: object.Namespace, Name: object.Name}}
+	stored := &v1alpha1.Channel{Namespace: object.Namespace, Name: object.Name}
 	if err == nil {
 		err = w.client.Status().Patch(ctx, stored, client.RawPatch(types.MergePatchType, patch))
 	}

@@ -86,7 +86,7 @@ func TestInvalidTemplateKeepsItsRunningVersion(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newIdleFixture(t)
 		f.editTemplate(func(s *appsv1.DeploymentSpec) {
-			s.Template.Spec.Containers[0].EnvFrom = []corev1.EnvFromSource{{SecretRef: &corev1.SecretEnvSource{LocalObjectReference: corev1.LocalObjectReference{Name: "key"}}}}
+			s.Template.Spec.Containers[0].EnvFrom = []corev1.EnvFromSource{{SecretRef: &corev1.SecretEnvSource{Name: "key"}}}
 		})
 		if got := f.reconcileFor(2 * defaultCollect); got.Release != "" {
 			t.Errorf("got the status %+v, want no release", got)

@@ -8,7 +8,6 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/bluegreen-go/bluegreen/controller/internal/pods"
 	"github.com/bluegreen-go/bluegreen/controller/internal/v1alpha1"
@@ -17,7 +16,7 @@ import (
 
 func (f *fixture) addNode(name, runtime, architecture string, imageNames ...string) {
 	must(f.t, f.client.Create(f.t.Context(), pods.TrimNode(&corev1.Node{
-		ObjectMeta: metav1.ObjectMeta{Name: name, Labels: map[string]string{corev1.LabelArchStable: architecture}},
+		Name: name, Labels: map[string]string{corev1.LabelArchStable: architecture},
 		Status: corev1.NodeStatus{
 			NodeInfo:   corev1.NodeSystemInfo{ContainerRuntimeVersion: runtime + "://1", Architecture: architecture},
 			Conditions: []corev1.NodeCondition{{Type: corev1.NodeReady, Status: corev1.ConditionTrue}},

@@ -46,7 +46,7 @@ type Snapshot struct {
 
 // Take returns the present revision of a Deployment in a channel.
 func Take(ch *v1alpha1.Channel, d *appsv1.Deployment, configs Configs) (Snapshot, error) {
-	s := Snapshot{Revision: Revision{Deployment: d.Name, Labels: d.Labels, Spec: *d.Spec.DeepCopy()}}
+	s := Snapshot{Deployment: d.Name, Labels: d.Labels, Spec: *d.Spec.DeepCopy()}
 	s.Spec.Paused = false
 	pod := &s.Spec.Template.Spec
 	main := MainContainer(d.Name, s.Spec.Template.Annotations, pod)

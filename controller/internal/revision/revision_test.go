@@ -7,20 +7,19 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/bluegreen-go/bluegreen/controller/internal/v1alpha1"
 )
 
 func TestVersionChangesOnlyWithTheCodeAndItsConfiguration(t *testing.T) {
-	ch := &v1alpha1.Channel{ObjectMeta: metav1.ObjectMeta{Name: "checkout"}}
+	ch := &v1alpha1.Channel{Name: "checkout"}
 	take := func(edit func(*appsv1.Deployment, *corev1.Secret)) Snapshot {
 		d, secret := &appsv1.Deployment{}, &corev1.Secret{Data: map[string][]byte{"key": []byte("a")}}
 		d.Name, secret.Name = "order", "login"
 		d.Spec.Template.Spec = corev1.PodSpec{
 			Containers: []corev1.Container{{Name: "app", Image: "images.test:5000/order:v1"}},
-			Volumes:    []corev1.Volume{{VolumeSource: corev1.VolumeSource{Secret: &corev1.SecretVolumeSource{SecretName: "login"}}}},
+			Volumes:    []corev1.Volume{{Secret: &corev1.SecretVolumeSource{SecretName: "login"}}},
 		}
 		edit(d, secret)
 		s, err := Take(ch, d, func(_ string, into client.Object) error {

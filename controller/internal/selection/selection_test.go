@@ -17,7 +17,7 @@ func TestAntiAffinityIgnoresOnlyTheOtherColorOfTheService(t *testing.T) {
 		return map[string]string{"tier": "api", v1alpha1.LabelDeployment: deployment, v1alpha1.LabelColor: color}
 	}
 	tier := &metav1.LabelSelector{MatchLabels: map[string]string{"tier": "api"}}
-	pod := &corev1.PodTemplateSpec{ObjectMeta: metav1.ObjectMeta{Labels: labelsOf("order", "blue")}, Spec: corev1.PodSpec{
+	pod := &corev1.PodTemplateSpec{Labels: labelsOf("order", "blue"), Spec: corev1.PodSpec{
 		Affinity:                  &corev1.Affinity{PodAntiAffinity: &corev1.PodAntiAffinity{RequiredDuringSchedulingIgnoredDuringExecution: []corev1.PodAffinityTerm{{LabelSelector: tier}}}},
 		TopologySpreadConstraints: []corev1.TopologySpreadConstraint{{LabelSelector: tier}},
 	}}

@@ -4,8 +4,6 @@ import (
 	"slices"
 	"testing"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-
 	"github.com/bluegreen-go/bluegreen/controller/internal/cluster"
 	"github.com/bluegreen-go/bluegreen/controller/internal/decision"
 	"github.com/bluegreen-go/bluegreen/controller/internal/pods"
@@ -19,7 +17,7 @@ import (
 
 func TestFailedStepNamesOnlyServicesWithAFaultOfTheirOwn(t *testing.T) {
 	change := decision.Change{From: decision.Code{"order": "v1", "price": "v1"}, To: decision.Code{"order": "v2"}}
-	text, err := decision.PlanText(&v1alpha1.Channel{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "checkout"}}, "r1", change)
+	text, err := decision.PlanText(&v1alpha1.Channel{Namespace: "shop", Name: "checkout"}, "r1", change)
 	if err != nil {
 		t.Fatal(err)
 	}

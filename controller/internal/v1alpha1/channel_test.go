@@ -58,9 +58,9 @@ func TestSchemaHasExactlyTheFieldsOfTheTypes(t *testing.T) {
 func TestDeepCopySharesNoMemory(t *testing.T) {
 	newChannel := func() *Channel {
 		return &Channel{
-			ObjectMeta: metav1.ObjectMeta{Labels: map[string]string{"team": "shop"}},
-			Spec:       ChannelSpec{Deployments: []string{"order"}, Collect: &metav1.Duration{Duration: 1}, Plan: &runtime.RawExtension{Raw: []byte("{}")}},
-			Status:     ChannelStatus{Templates: []TemplateStatus{{Name: "order"}}, Blockers: []string{"blocker"}, Conditions: []metav1.Condition{{Type: ConditionReady}}},
+			Labels: map[string]string{"team": "shop"},
+			Spec:   ChannelSpec{Deployments: []string{"order"}, Collect: &metav1.Duration{Duration: 1}, Plan: &runtime.RawExtension{Raw: []byte("{}")}},
+			Status: ChannelStatus{Templates: []TemplateStatus{{Name: "order"}}, Blockers: []string{"blocker"}, Conditions: []metav1.Condition{{Type: ConditionReady}}},
 		}
 	}
 	original := newChannel()

@@ -59,8 +59,8 @@ func interfaceSource(name string, methods []string) (string, []byte, error) {
 	}
 	var text strings.Builder
 	pkg, simple := "", name
-	if i := strings.LastIndexByte(name, '.'); i >= 0 {
-		pkg, simple = name[:i], name[i+1:]
+	if before, after, ok := strings.CutLast(name, "."); ok {
+		pkg, simple = before, after
 		fmt.Fprintf(&text, "package %s;\n", pkg)
 	}
 	fmt.Fprintf(&text, "public interface %s {\n", simple)

@@ -86,7 +86,7 @@ func TestBypassNeedsAReasonAndFarMoreCalls(t *testing.T) {
 		h, slot := outcome.History{CompleteUntil: now}, outcome.SlotOf(now)-c.age
 		for color, calls := range map[sdk.Color]int64{sdk.Blue: c.blue, sdk.Green: c.green} {
 			if key := (outcome.Key{Kind: outcome.Attempt, Color: outcome.Color(color), Name: "payment"}); calls > 0 {
-				h.Streams = append(h.Streams, outcome.Stream{Key: key, Intervals: []outcome.Interval{{From: slot, To: slot + 1, Counts: outcome.Counts{Ended: calls}}}})
+				h.Streams = append(h.Streams, outcome.Stream{Key: key, Intervals: []outcome.Interval{{From: slot, To: slot + 1, Ended: calls}}})
 			}
 		}
 		caller := report("a", "order", sdk.Green, 1, sdk.ChannelReport{Blind: []string{c.blind}, Outcomes: h.Text()})

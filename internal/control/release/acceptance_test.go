@@ -16,7 +16,7 @@ func TestGateAsksAboutOnlyFailuresBeforeTheAcceptance(t *testing.T) {
 		w.startTrafficByProcess(func(id sdk.Identity, r *rand.Rand) bool {
 			if id.Version == "v2" && refunds < 2 {
 				refunds++
-				refund := outcome.Request{Key: outcome.Key{Color: outcome.Color(id.Color), Name: "Refund"}, Seed: r.Uint32(), HasFailed: true}
+				refund := outcome.Request{Color: outcome.Color(id.Color), Name: "Refund", Seed: r.Uint32(), HasFailed: true}
 				outcome.RecorderOf(w.clients["payment/blue"]).Channel("checkout").CountRequest(&refund)
 			}
 			return false

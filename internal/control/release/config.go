@@ -46,9 +46,11 @@ func (r *Runner) previewConfig(ctx context.Context, rec *record.Record) (all []C
 		return nil, err
 	}
 	for _, c := range p.Config {
-		v := ConfigPreview{NewContent: r.configFiles[c.File]}
-		v.Name = appconfig.NewName(cmp.Or(c.Namespace, r.configNamespace), c.Group, c.DataID)
-		v.Type = c.Type
+		v := ConfigPreview{
+			NewContent: r.configFiles[c.File],
+			Name:       appconfig.NewName(cmp.Or(c.Namespace, r.configNamespace), c.Group, c.DataID),
+			Type:       c.Type,
+		}
 		if v.NewContent == "" {
 			return nil, textFileMissing.NewError(record.ErrIllegal, c.File)
 		}

@@ -149,7 +149,7 @@ func TestFirstReleaseOfAControllerCompletesWhileAServiceIsDown(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			withCluster(t, func(t *testing.T, w *testCluster) {
-				c := &outageController{fakeController: fakeController{testCluster: w}}
+				c := &outageController{testCluster: w}
 				r := w.newRunner(WithController(c), WithFailFast(true))
 				if !tt.isLater {
 					c.stopService(t, tt.service)

@@ -58,7 +58,7 @@ func TestListOfLargeReleasesFitsItsDocument(t *testing.T) {
 	var list archiveList
 	services := slices.Repeat([]record.ReleasedService{{Name: "order", From: strings.Repeat("a", 40), To: strings.Repeat("b", 40)}}, 100)
 	for i := range maxKeptReleases {
-		list = list.withRelease(record.Summary{Release: fmt.Sprint("r", i), Details: record.Details{Services: services}})
+		list = list.withRelease(record.Summary{Release: fmt.Sprint("r", i), Services: services})
 	}
 	text, err := list.render()
 	if err != nil || len(text) > documents.MaxStoredBytes {

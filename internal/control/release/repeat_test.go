@@ -11,7 +11,7 @@ import (
 
 func TestRepeatComparesDocuments(t *testing.T) {
 	document := func(id, before, after string) ConfigPreview {
-		return ConfigPreview{ConfigChange: record.ConfigChange{Name: appconfig.NewName("", "", id), Before: before, After: after}}
+		return ConfigPreview{Name: appconfig.NewName("", "", id), Before: before, After: after}
 	}
 	same := document("a", "1", "2")
 	rec := &record.Record{Facts: record.Facts{Config: []record.ConfigChange{same.ConfigChange}}}

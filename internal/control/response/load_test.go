@@ -28,7 +28,7 @@ func TestFailedDrainNamesALimitOnlyIfTheLoadTestHasFoundOne(t *testing.T) {
 
 func TestSparingMovesOnlyWhatAHalfHasCarried(t *testing.T) {
 	for growth, want := range map[float64]Share{1: {Green: 1}, 1.25: {Blue: 20, Green: 80}, 3: equalLoad} {
-		d := &decider{&Input{Situation: Situation{Share: equalLoad}, Load: finding.Load{Growth: growth}}, State{Carried: 1}}
+		d := &decider{&Input{Share: equalLoad, Load: finding.Load{Growth: growth}}, State{Carried: 1}}
 		if got := d.carriedShare(sdk.Green); got != want {
 			t.Errorf("%v times the traffic: got %v, want %v", growth, got, want)
 		}

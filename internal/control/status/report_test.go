@@ -11,7 +11,7 @@ import (
 
 func TestReportEscapesUserText(t *testing.T) {
 	const text = "a|b\n# head <img src=x> [x](http://evil.example) **bold** `code` @all \x1b[2J"
-	r := &Report{Summary: record.Summary{Release: "r_1", Why: message.Text(text)}, Log: []record.Change{{By: text, Why: message.Text(text), Input: record.Override}}, Plan: "note: |\n  ```\n  # head\n"}
+	r := &Report{Release: "r_1", Why: message.Text(text), Log: []record.Change{{By: text, Why: message.Text(text), Input: record.Override}}, Plan: "note: |\n  ```\n  # head\n"}
 	report, plan, _ := strings.Cut(r.Markdown(), "## Plan\n\n")
 	for _, markup := range []string{"a|b", "\n# head", "<img", "[x]", "http://", "**bold", " `code", "@all", "\x1b", "r_1"} {
 		if strings.Contains(report, markup) {

@@ -50,7 +50,7 @@ func servicesOf(b *Batch) (names []string) {
 func TestNextBatchReturnsEachProcessOnce(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *testCluster) {
 		w.startDrainedShop()
-		n := Restart{Rule: batch.Rule{Alive: batch.Size{N: 25, Percent: true}}, Warm: 10 * time.Second}
+		n := Restart{Alive: batch.Size{N: 25, Percent: true}, Warm: 10 * time.Second}
 		given := map[string]bool{}
 		for _, want := range [][]string{{"order", "payment"}, {"order", "order"}, {"order"}, nil} {
 			b, err := w.nextBatch(n)
@@ -91,7 +91,7 @@ func TestNextBatchRefusesUnsafeRestarts(t *testing.T) {
 		w.startDrainedShop()
 		_, err := w.nextBatch(Restart{Services: []string{"stock"}})
 		_ = mustFail[*transition.RuleError](t, err, "service stock is not in the channel")
-		_, err = w.nextBatch(Restart{Rule: batch.Rule{Alive: batch.Size{N: 1}}})
+		_, err = w.nextBatch(Restart{Alive: batch.Size{N: 1}})
 		_ = mustFail[*transition.RuleError](t, err, "payment/blue", "1 are running and 1 must stay")
 
 		n := Restart{Services: []string{"order"}, Version: "v2"}

@@ -21,7 +21,7 @@ func TestRareJobsAreJudged(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			f := fleetsim.New(1, time.Unix(1_800_000_000, 0), 2, "order")
 			run := func(color sdk.Color, fails bool) {
-				f.RandomProcess("order", color).Handle(outcome.Request{Key: outcome.Key{Kind: outcome.Job, Name: "settle", Color: outcome.Color(color)}, Seed: uint32(f.Now.Unix()), HasFailed: fails})
+				f.RandomProcess("order", color).Handle(outcome.Request{Kind: outcome.Job, Name: "settle", Color: outcome.Color(color), Seed: uint32(f.Now.Unix()), HasFailed: fails})
 			}
 			for second := range 80 {
 				switch f.SimulateSecond(0, nil); {

@@ -47,7 +47,7 @@ func TestOnlyFailuresNeedADecisionBeforeTheOldCodeGoes(t *testing.T) {
 func sendRareRequests(f *fleetsim.Fleet, color sdk.Color, routes string) {
 	for word := range strings.FieldsSeq(routes) {
 		route, hasFailed := strings.CutSuffix(word, "!")
-		r := outcome.Request{Key: outcome.Key{Color: outcome.Color(color)}, Route: route, Seed: f.Rand.Uint32(), HasFailed: hasFailed}
+		r := outcome.Request{Color: outcome.Color(color), Route: route, Seed: f.Rand.Uint32(), HasFailed: hasFailed}
 		f.RandomProcess("gateway", sdk.Neutral).Count(outcome.Attempt, "order", color, r.Seed, hasFailed, 0)
 		if route != "lost" {
 			f.RandomProcess("order", color).Handle(r)

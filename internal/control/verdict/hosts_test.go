@@ -17,7 +17,7 @@ func releaseWithSickHost(seed uint64, broken string) *simulatedRunner {
 	f := fleetsim.New(seed, time.Unix(1_800_000_000+int64(seed)*7919, 0), 3, "web", "order")
 	sick, gateway := f.ProcessesOf("order", blue)[0], f.ProcessesOf("gateway", sdk.Neutral)[0]
 	request := func(color sdk.Color, seed uint32) {
-		r := outcome.Request{Key: outcome.Key{Color: outcome.Color(color)}, Route: "/order", Seed: seed, Took: normalLatency}
+		r := outcome.Request{Color: outcome.Color(color), Route: "/order", Seed: seed, Took: normalLatency}
 		if f.Rand.IntN(20) == 0 {
 			r.Route = "/checkout"
 		}

@@ -41,7 +41,7 @@ func (c *leavingCase) send(s *shop, color sdk.Color, seed uint32) {
 	isCanceled := s.trueWithProbability(c.impatient) || happens(c.hangs)
 	hasFailed := !isCanceled && happens(c.fails)
 	cancel := func(caller *fleetsim.Process, callee string, isBlamed bool) {
-		r := outcome.Request{Key: outcome.Key{Kind: outcome.Attempt, Color: outcome.Color(color), Name: callee}, Seed: seed, HasFailed: !c.isGRPC}
+		r := outcome.Request{Kind: outcome.Attempt, Color: outcome.Color(color), Name: callee, Seed: seed, HasFailed: !c.isGRPC}
 		caller.Counts().CountCanceledAttempt(&r, isBlamed)
 	}
 	if happens(c.losesHedge) {

@@ -32,7 +32,7 @@ func (c resultCase) judge() (h *Health) {
 			f.SetBlueShare(25)
 		}
 		f.SimulateSecond(40, func(color sdk.Color, seed uint32) {
-			r := orderRequest{Request: outcome.Request{Key: outcome.Key{Color: outcome.Color(color)}, Route: "/list", Code: "200", Seed: seed, Took: normalLatency}}
+			r := orderRequest{Color: outcome.Color(color), Route: "/list", Code: "200", Seed: seed, Took: normalLatency}
 			if f.Rand.IntN(4) == 0 {
 				r.Route, r.marks = "/buy", []outcome.Mark{{Kind: outcome.Called, Name: "payment"}, {Kind: outcome.Reported, Name: "paid"}, {Kind: outcome.Sent, Name: "orders"}}
 			}

@@ -29,7 +29,7 @@ func TestVerdictNamesAServiceWithoutRoutes(t *testing.T) {
 			for range 120 {
 				f.SimulateSecond(40, func(color sdk.Color, seed uint32) {
 					f.RandomProcess("order", color).Handle(outcome.Request{
-						Key: outcome.Key{Color: outcome.Color(color)}, Route: c.route.Of(color), Seed: seed, Took: normalLatency, HasFailed: f.Rand.IntN(100) == 0,
+						Color: outcome.Color(color), Route: c.route.Of(color), Seed: seed, Took: normalLatency, HasFailed: f.Rand.IntN(100) == 0,
 					})
 				})
 			}

@@ -98,7 +98,7 @@ func (r *simulatedRunner) await(o measure.Observation) {
 // takeBaseline begins the release in the first deployment, where the old code has all requests.
 func (r *simulatedRunner) takeBaseline(p *plan.Plan) {
 	r.state = monitor.Begin(p)
-	r.observe(measure.Observation{Situation: response.Situation{Plan: p, Phase: response.FirstDeployment, Moment: response.Working, Since: r.Now}})
+	r.observe(measure.Observation{Plan: p, Phase: response.FirstDeployment, Moment: response.Working, Since: r.Now})
 	if len(r.state.Baseline) == 0 {
 		panic("the release has no baseline: simulate requests before it")
 	}
@@ -120,7 +120,7 @@ func (r *simulatedRunner) runSteps(lines string, last response.Phase) {
 	}
 	r.takeBaseline(p)
 	for _, step := range p.Steps() {
-		o := measure.Observation{Situation: response.Situation{Plan: p, Step: step, Phase: response.PhaseOf(step), Moment: response.Before, Since: r.Now}}
+		o := measure.Observation{Plan: p, Step: step, Phase: response.PhaseOf(step), Moment: response.Before, Since: r.Now}
 		if o.Phase < response.Ramp || o.Phase > last {
 			continue
 		}

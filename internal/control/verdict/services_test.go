@@ -13,7 +13,7 @@ import (
 
 func TestEachChangedServiceHasItsOwnVerdict(t *testing.T) {
 	call := func(method string, hasFailed bool) outcome.Request {
-		return outcome.Request{Key: outcome.Key{Color: outcome.Color(blue), Name: method}, HasFailed: hasFailed}
+		return outcome.Request{Color: outcome.Color(blue), Name: method, HasFailed: hasFailed}
 	}
 	const (
 		healthy = "healthy after # requests on blue, for 1 of 3 changed services; "

@@ -19,8 +19,8 @@ func reportWithKind(s *shop, kind outcome.Kind) []sdk.Report {
 		name = "payment"
 	}
 	stream := func(k outcome.Kind, ended, failed int64) outcome.Stream {
-		in := outcome.Interval{From: slot, To: slot + 1, Counts: outcome.Counts{Ended: ended, Failed: failed}}
-		return outcome.Stream{Key: outcome.Key{Kind: k, Color: outcome.Color(blue), Name: name}, Intervals: []outcome.Interval{in}}
+		in := outcome.Interval{From: slot, To: slot + 1, Ended: ended, Failed: failed}
+		return outcome.Stream{Kind: k, Color: outcome.Color(blue), Name: name, Intervals: []outcome.Interval{in}}
 	}
 	h := outcome.History{CompleteUntil: s.Now, CountsDelivery: true, LaterScopes: outcome.FullScope - outcome.WithDelivery}
 	h.Streams = []outcome.Stream{stream(kind.Among(), 100, 10), stream(kind, 7, 7)}

@@ -91,7 +91,7 @@ func (t *processTracker) update(address string, instances []Instance, now time.T
 			start = min(start, run)
 		}
 		boot := sha256.Sum256(fmt.Append(nil, t.service, " ", address, " ", run))
-		p = &externalProcess{Instance: instancelist.Instance{Address: address, Boot: hex.EncodeToString(boot[:6]), Start: start}}
+		p = &externalProcess{Address: address, Boot: hex.EncodeToString(boot[:6]), Start: start}
 		t.byAddress[address] = p
 	}
 	for _, timestamp := range timestamps {

@@ -123,7 +123,7 @@ func (p *examplePool) findOrAddSet(k Key, result Mark) *pooledSet {
 	if p.sets == nil {
 		p.sets = map[exampleKey]*pooledSet{}
 	}
-	s = &pooledSet{ExampleSet: ExampleSet{Key: Key{k.Kind, k.Color, strings.Clone(k.Name)}, Result: Mark{result.Kind, strings.Clone(result.Name)}}}
+	s = &pooledSet{Key: Key{k.Kind, k.Color, strings.Clone(k.Name)}, Result: Mark{result.Kind, strings.Clone(result.Name)}}
 	p.sets[exampleKey{s.Key, s.Result}] = s
 	return s
 }

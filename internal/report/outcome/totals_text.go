@@ -124,7 +124,7 @@ func ParseTotals(text string) (t Totals, err error) {
 	count := r.readCount(len(r.data))
 	t.Operations = slices.Grow(t.Operations, min(count, maxTotalledOperations))
 	for range count {
-		o := Operation{Key: Key{Kind: Kind(r.readNumber(255)), Color: Color(r.readNumber(colorCount - 1))}}
+		o := Operation{Kind: Kind(r.readNumber(255)), Color: Color(r.readNumber(colorCount - 1))}
 		name = r.readNameAfter(name)
 		o.Name, o.Late, o.Stuck = makePrintable(name), r.readNumber(maxCount), r.readNumber(maxCount)
 		o.Marks = make([]MarkTally, r.readCount(256))

@@ -104,7 +104,7 @@ func TestSplitServiceMovesToAnotherChannel(t *testing.T) {
 			w.setServices("checkout", "stock", stays)
 			w.setServices("nightly", moves)
 			w.expectMisplaced(handover.Misplaced{
-				Subscription: mq.Subscription{Group: moves, Topic: "orders"}, Service: moves, Channel: "checkout", NewChannel: "nightly", HasProcesses: true,
+				Group: moves, Topic: "orders", Service: moves, Channel: "checkout", NewChannel: "nightly", HasProcesses: true,
 			})
 			got, err := w.migrator.Rekey(t.Context(), handover.Target{Channel: "nightly", Services: []string{moves}})
 			if checkStates(t, "rekey "+moves, got, err, handover.Colored); got[0].Channel != "nightly" {

@@ -16,7 +16,7 @@ func TestFindUnevenSubscriptions(t *testing.T) {
 	old, next := sdk.Identity{Service: "stock", Color: sdk.Green}, sdk.Identity{Service: "stock", Color: sdk.Blue}
 	leaving := report(old, "stock", "orders")
 	leaving.Leaving = true
-	refunds := handover.Uneven{Service: "stock", Subscription: mq.Subscription{Group: "stock", Topic: "refunds"}, Processes: 3, Without: 2}
+	refunds := handover.Uneven{Service: "stock", Group: "stock", Topic: "refunds", Processes: 3, Without: 2}
 	for name, c := range map[string]struct {
 		reports []sdk.Report
 		want    []handover.Uneven

@@ -235,7 +235,7 @@ func TestGRPC(t *testing.T) {
 
 func TestGRPCAtAnEntry(t *testing.T) {
 	var service grpcService
-	c := &cluster{t: t, protocol: protocol{isHTTP2: true}, handler: service.newServer(), observe: func(h http.Handler) http.Handler { return h }}
+	c := &cluster{t: t, isHTTP2: true, handler: service.newServer(), observe: func(h http.Handler) http.Handler { return h }}
 	setups := c.startServers()
 	defer c.watchLeftovers()()
 	for _, s := range setups[1:] {

@@ -71,7 +71,7 @@ type httpCluster struct {
 
 func newHTTPCluster(t *testing.T, p protocol) *httpCluster {
 	mux := http.NewServeMux()
-	c := &httpCluster{cluster: cluster{t: t, protocol: p, handler: mux}, tempDir: t.TempDir()}
+	c := &httpCluster{t: t, protocol: p, handler: mux, tempDir: t.TempDir()}
 	t.Setenv("TMPDIR", c.tempDir)
 	mux.HandleFunc("/{path...}", func(w http.ResponseWriter, r *http.Request) { c.current.Load().ServeHTTP(w, r) })
 	c.observe = func(next http.Handler) http.Handler {

@@ -63,7 +63,7 @@ func New(seed uint64, now time.Time, perColor int, services ...string) *Fleet {
 // Start adds a process on a host of its own.
 func (f *Fleet) Start(service string, color sdk.Color) *Process {
 	boot := fmt.Sprintf("%012x", f.Rand.Uint64()>>16)
-	p := &Process{Identity: sdk.Identity{Service: service, Color: color, Host: "host-" + boot, Boot: boot, Start: f.Now}, fleet: f}
+	p := &Process{Service: service, Color: color, Host: "host-" + boot, Boot: boot, Start: f.Now, fleet: f}
 	if color != sdk.Blue {
 		p.recorder.ReceivedRequests.Add(1) // it has served before
 	}

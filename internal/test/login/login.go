@@ -41,9 +41,9 @@ var (
 var IsRequired = User != ""
 
 func parseSettings(external string, isLoginRequired bool) (address, user, password string) {
-	if at := strings.LastIndex(external, "@"); at >= 0 {
-		user, password, _ = strings.Cut(external[:at], ":")
-		return external[at+1:], user, password
+	if credentials, host, ok := strings.CutLast(external, "@"); ok {
+		user, password, _ = strings.Cut(credentials, ":")
+		return host, user, password
 	}
 	if isLoginRequired {
 		return external, Admin, AdminPassword

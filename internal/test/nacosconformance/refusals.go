@@ -22,7 +22,7 @@ import (
 // limit each type of request to a few dozen in a second or fewer. Other clients must not use it meanwhile.
 func RunRefusals(t *testing.T, server constant.ServerConfig, username, password string) {
 	t.Helper()
-	s := &suite{Target: Target{Servers: []constant.ServerConfig{server}}, runID: "refusals"}
+	s := &suite{Servers: []constant.ServerConfig{server}, runID: "refusals"}
 	connect := func(t *testing.T, username, password string) map[string]func() error {
 		cfg := *s.clientParam(t, "").ClientConfig
 		cfg.TimeoutMs = uint64(eventually.Limit.Milliseconds())
@@ -66,7 +66,7 @@ func RunSlowLogins(t *testing.T, server constant.ServerConfig, username, passwor
 	if refusal.CauseOf(err) != refusal.LoginIncomplete {
 		t.Errorf("a login that is given up: got %v, want an incomplete login", err)
 	}
-	s := &suite{Target: Target{Servers: []constant.ServerConfig{server}}, runID: "slow-logins"}
+	s := &suite{Servers: []constant.ServerConfig{server}, runID: "slow-logins"}
 	cfg := *s.clientParam(t, "").ClientConfig
 	cfg.TimeoutMs = uint64(timeout.Milliseconds())
 	cfg.Username = username

@@ -165,7 +165,7 @@ func (p *process) count(kind outcome.Kind, name string, color sdk.Color, seed ui
 	if counts == nil {
 		return
 	}
-	r := outcome.Request{Key: outcome.Key{Kind: kind, Color: outcome.Color(color), Name: name}, Seed: seed, HasFailed: fails, Took: outcome.Untimed}
+	r := outcome.Request{Kind: kind, Color: outcome.Color(color), Name: name, Seed: seed, HasFailed: fails, Took: outcome.Untimed}
 	if kind == outcome.Attempt {
 		counts.Count(r.Key, seed, fails, r.Took)
 		return

@@ -35,7 +35,7 @@ func drawHistories(t *rapid.T) []*mq.History {
 		open := h.IsOpen(stockOrders)
 		switch {
 		case rapid.Bool().Draw(t, "of another"):
-			h, err = h.Open(mark, mq.Entry{Service: fmt.Sprint(e), Subscription: mq.Subscription{Group: fmt.Sprint(e), Topic: "orders"}, Channel: "a"})
+			h, err = h.Open(mark, mq.Entry{Service: fmt.Sprint(e), Group: fmt.Sprint(e), Topic: "orders", Channel: "a"})
 		case len(h.Lanes(stockOrders)) == 0 && rapid.Bool().Draw(t, "lanes"):
 			h, err = h.SetLanes(mark, historyWithLanes...)
 		case open:
@@ -210,7 +210,7 @@ func TestExpressionCombinesWithUserSelector(t *testing.T) {
 func TestOldBrokersRefuseTheExpression(t *testing.T) {
 	h, err := mq.ParseHistory("")
 	if err == nil {
-		h, err = h.Open(mq.NewMark(), mq.Entry{Service: "stock", Subscription: mq.Subscription{Group: "stock", Topic: "orders"}, Channel: "checkout"})
+		h, err = h.Open(mq.NewMark(), mq.Entry{Service: "stock", Group: "stock", Topic: "orders", Channel: "checkout"})
 	}
 	if err != nil {
 		t.Fatal(err)

@@ -29,6 +29,8 @@ func NewConnectionClosingProtocol(reportLoss func(libversion.Loss)) base.Protoco
 	return connectionClosingProtocol{protocolwrapper.GetProtocol(), reportLoss}
 }
 
+type tripleTransport = http2.Transport //nolint:staticcheck // dubbo-go has chosen the type
+
 type connectionClosingProtocol struct {
 	base.Protocol
 	reportLoss func(libversion.Loss)
@@ -54,7 +56,7 @@ func (p connectionClosingProtocol) closeOnDestroy(invoker base.Invoker) {
 	if err != nil {
 		p.reportLoss(private.Library.NewLoss(err, "a caller keeps its connections to drained instances"))
 	}
-	transport, ok := roundTripper.(*http2.Transport)
+	transport, ok := roundTripper.(*tripleTransport)
 	if !ok {
 		return
 	}
@@ -72,10 +74,10 @@ var closeBackoff = backoff.Policy{First: time.Second, Max: 30 * time.Second}
 
 // closeWhenIdle closes the idle connections of the transport after a delay. It repeats this until
 // the garbage collector has freed the transport, which an open connection prevents.
-func closeWhenIdle(transport weak.Pointer[http2.Transport], attempts int) {
+func closeWhenIdle(transport weak.Pointer[tripleTransport], attempts int) {
 	time.AfterFunc(closeBackoff.Delay(attempts), func() {
 		if t := transport.Value(); t != nil {
-			t.CloseIdleConnections()
+			t.CloseIdleConnections() //nolint:staticcheck // dubbo-go has chosen the type
 			closeWhenIdle(transport, attempts+1)
 		}
 	})

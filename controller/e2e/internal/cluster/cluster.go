@@ -21,7 +21,6 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	clientscheme "k8s.io/client-go/kubernetes/scheme"
 	"k8s.io/client-go/tools/clientcmd"
@@ -122,7 +121,7 @@ func (c *Cluster) saveObjects() {
 func (c *Cluster) CreateNamespace(name string) {
 	c.t.Helper()
 	labels := map[string]string{"pod-security.kubernetes.io/enforce": "restricted"}
-	c.must(c.Client.Create(c.t.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name, Labels: labels}}))
+	c.must(c.Client.Create(c.t.Context(), &corev1.Namespace{Name: name, Labels: labels}))
 	// Until then, the creation of pods fails and is repeated with a growing backoff.
 	c.Await("the namespace has its service account", func() error {
 		return c.Client.Get(c.t.Context(), client.ObjectKey{Namespace: name, Name: "default"}, &corev1.ServiceAccount{})

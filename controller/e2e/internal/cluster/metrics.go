@@ -78,7 +78,7 @@ func (c *Cluster) serveAPI(mux *http.ServeMux, api, name, kind string) {
 	c.t.Helper()
 	mux.HandleFunc("GET /apis/"+api, func(w http.ResponseWriter, _ *http.Request) {
 		writeJSON(w, metav1.APIResourceList{
-			TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "APIResourceList"}, GroupVersion: api,
+			APIVersion: "v1", Kind: "APIResourceList", GroupVersion: api,
 			APIResources: []metav1.APIResource{{Name: name, Namespaced: true, Kind: kind, Verbs: []string{"list"}}},
 		})
 	})

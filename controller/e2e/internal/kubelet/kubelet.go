@@ -116,7 +116,7 @@ func (k *Kubelet) registerNode(ctx context.Context, nodeName, zone string) (*coo
 		corev1.ResourceCPU: resource.MustParse("64"), corev1.ResourceMemory: resource.MustParse("256Gi"), corev1.ResourcePods: resource.MustParse("250"),
 	}
 	node := &corev1.Node{
-		ObjectMeta: metav1.ObjectMeta{Name: nodeName, Labels: map[string]string{corev1.LabelHostname: nodeName, corev1.LabelTopologyZone: zone}},
+		Name: nodeName, Labels: map[string]string{corev1.LabelHostname: nodeName, corev1.LabelTopologyZone: zone},
 		Status: corev1.NodeStatus{Capacity: capacity, Allocatable: capacity, Conditions: []corev1.NodeCondition{{
 			Type: corev1.NodeReady, Status: corev1.ConditionTrue, Reason: "KubeletReady", LastHeartbeatTime: metav1.Now(), LastTransitionTime: metav1.Now(),
 		}}},
@@ -128,8 +128,8 @@ func (k *Kubelet) registerNode(ctx context.Context, nodeName, zone string) (*coo
 		return nil, err
 	}
 	lease := &coordinationv1.Lease{
-		ObjectMeta: metav1.ObjectMeta{Name: nodeName, Namespace: corev1.NamespaceNodeLease},
-		Spec:       coordinationv1.LeaseSpec{HolderIdentity: new(nodeName), RenewTime: new(metav1.NowMicro())},
+		Name: nodeName, Namespace: corev1.NamespaceNodeLease,
+		Spec: coordinationv1.LeaseSpec{HolderIdentity: new(nodeName), RenewTime: new(metav1.NowMicro())},
 	}
 	return lease, k.Client.Create(ctx, lease)
 }

@@ -10,7 +10,6 @@ import (
 	"sync"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
@@ -39,7 +38,7 @@ func (k *Kubelet) SetRuntime(ctx context.Context, nodeName, version, architectur
 	k.runtimes[nodeName] = &containerRuntime{registry: k.registry, version: version, architecture: architecture}
 	k.mu.Unlock()
 	patch := fmt.Appendf(nil, `{"status":{"nodeInfo":{"containerRuntimeVersion":%q,"architecture":%q}}}`, version, architecture)
-	return k.Client.Status().Patch(ctx, &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: nodeName}}, client.RawPatch(types.MergePatchType, patch))
+	return k.Client.Status().Patch(ctx, &corev1.Node{Name: nodeName}, client.RawPatch(types.MergePatchType, patch))
 }
 
 // pull returns an image and its ID, or the reason why its container cannot start.

@@ -12,7 +12,6 @@ import (
 
 	authenticationv1 "k8s.io/api/authentication/v1"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
 // tokenLifetime is the lifetime of a service account token in seconds. Tokens are not renewed.
@@ -71,7 +70,7 @@ func (w *worker) readProjection(ctx context.Context, source corev1.VolumeProject
 		data, err := w.readSecret(ctx, source.Secret.Name, source.Secret.Optional)
 		return selectItems(data, source.Secret.Items), err
 	case source.ServiceAccountToken != nil:
-		account := &corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Namespace: w.pod.Namespace, Name: w.pod.Spec.ServiceAccountName}}
+		account := &corev1.ServiceAccount{Namespace: w.pod.Namespace, Name: w.pod.Spec.ServiceAccountName}
 		request := &authenticationv1.TokenRequest{Spec: authenticationv1.TokenRequestSpec{ExpirationSeconds: new(int64(tokenLifetime))}}
 		err := w.Client.SubResource("token").Create(ctx, account, request)
 		return map[string]string{source.ServiceAccountToken.Path: request.Status.Token}, err

@@ -109,9 +109,7 @@ func (l *Load) sendUntilStopped(url string) {
 			return
 		case <-ticks:
 		}
-		request := Request{Start: time.Now()}
-		request.Answer = Call(context.Background(), client, url)
-		request.End = time.Now()
+		request := Request{Start: time.Now(), Answer: Call(context.Background(), client, url), End: time.Now()} // in this order
 		l.mu.Lock()
 		l.requests = append(l.requests, request)
 		l.mu.Unlock()

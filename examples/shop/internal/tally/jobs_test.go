@@ -7,7 +7,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/test/joblog"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -23,7 +22,7 @@ type jobFixture struct {
 func (s *jobFixture) runShard(number int, color sdk.Color, tree *CallNode, err string) {
 	s.token++
 	now := time.Now()
-	run := ShardRun{Entry: joblog.Entry{At: now, Job: "settle", Shard: number, TriggerTime: now.Truncate(time.Second), Token: s.token}}
+	run := ShardRun{At: now, Job: "settle", Shard: number, TriggerTime: now.Truncate(time.Second), Token: s.token}
 	s.RecordShardRuns("order "+color.String(), color, []ShardRun{run})
 	time.Sleep(10 * time.Millisecond)
 	run.At, run.IsEnd, run.Tree, run.Err = time.Now(), true, tree, err

@@ -94,6 +94,6 @@ func (rs *ReleaseRunner) mayGiveCommands(u auth.User) bool {
 
 func (rs *ReleaseRunner) give(commands ...given.Command) {
 	if err := rs.Commands.Add(commands...); err != nil {
-		rs.Logger.Warn("panel: " + err.Error())
+		rs.Logger.Warn("panel: " + err.Error()) //nolint:gosec // the error is about the file of commands, and slog quotes its message
 	}
 }

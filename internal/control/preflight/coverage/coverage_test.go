@@ -38,7 +38,7 @@ func edit(r *sdk.Report, change func(*census.Census)) {
 }
 
 func newShop() *shop {
-	s := &shop{Input: Input{Channel: &sdk.Channel{Services: []string{"order", "stock"}}, Now: time.Unix(9000, 0), HasChannel: func(string) bool { return false }}}
+	s := &shop{Channel: &sdk.Channel{Services: []string{"order", "stock"}}, Now: time.Unix(9000, 0), HasChannel: func(string) bool { return false }}
 	for i, service := range []string{"order", "stock", "admin"} {
 		s.Reports = append(s.Reports, sdk.Report{Identity: sdk.Identity{Service: service, Color: sdk.Blue, PID: 1}, Address: fmt.Sprint("10.0.0.", i+1), Sections: map[string][]json.RawMessage{}})
 		set(&s.Reports[i], census.Section, census.Census{IsMeasured: true, Running: []census.Kind{census.GRPC}, Facts: map[census.Fact][]string{census.Servers: {"grpc"}}})

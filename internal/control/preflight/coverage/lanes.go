@@ -19,7 +19,7 @@ type LaneLeak struct {
 func FindLaneLeaks(services []string, reports []sdk.Report, now time.Time) (leaks []LaneLeak) {
 	all := readProcesses(reports)
 	for _, service := range services {
-		a := &analysis{Input: Input{Channel: &sdk.Channel{}, Reports: reports, Now: now}, service: service, all: all}
+		a := &analysis{Channel: &sdk.Channel{}, Reports: reports, Now: now, service: service, all: all}
 		a.own = filter(all, func(p *process) bool { return p.Identity.Service == service && !p.Leaving })
 		leaks = slices.Concat(leaks, a.findPlainCallersOfLane(), a.findOldCallersOfLane())
 	}

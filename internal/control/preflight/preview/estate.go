@@ -27,7 +27,7 @@ type Estate struct {
 }
 
 // Offline returns the estate of a release that would begin at a time, if only its plan is known.
-func Offline(now time.Time) Estate { return Estate{Snapshot: preflight.Snapshot{Now: now}} }
+func Offline(now time.Time) Estate { return Estate{Now: now} }
 
 // Channel returns the document of the channel, or nil if it is unknown.
 func (e Estate) Channel() *sdk.Channel {

@@ -10,7 +10,7 @@ import (
 )
 
 func newEstate(ch *sdk.Channel, reports ...sdk.Report) Estate {
-	return Estate{Snapshot: preflight.Snapshot{Channels: []*preflight.Channel{{Channel: ch}}, Reports: reports}}
+	return Estate{Channels: []*preflight.Channel{{Channel: ch}}, Reports: reports}
 }
 
 func (e Estate) withTraffic(traffic map[string]float64) Estate {

@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/control/plan"
-	"github.com/bluegreen-go/bluegreen/internal/control/preflight"
 	"github.com/bluegreen-go/bluegreen/internal/control/status/timeline"
 	"github.com/bluegreen-go/bluegreen/internal/rules/condition"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
@@ -184,7 +183,7 @@ func TestForecastListsRisks(t *testing.T) {
 		{"declared replicas", "", "replicas: {order/blue: 9}\n", even, "2 green processes of order do the work of 11"},
 		{"nobody takes over", "", "", newEstate(ch, newReports("order", sdk.Blue)...), "no green process of service order sends reports"},
 		{"neutral", "", "", newEstate(ch, newReports("order", sdk.Neutral, sdk.Neutral)...), "without a colour cannot be drained: order/neutral"},
-		{"window closes", "", "caps: {windows: [{days: [fri], from: '09:00', to: '17:00'}]}\n", Estate{Snapshot: preflight.Snapshot{Now: friday}, Traffic: noTraffic}, "caps.windows: the release takes at least 3m8s"},
+		{"window closes", "", "caps: {windows: [{days: [fri], from: '09:00', to: '17:00'}]}\n", Estate{Now: friday, Traffic: noTraffic}, "caps.windows: the release takes at least 3m8s"},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
@@ -210,7 +209,7 @@ func TestForecastListsRisks(t *testing.T) {
 
 func TestForecastFindsNextTimeWindow(t *testing.T) {
 	p := mustParsePlan(t, shopPlan+"caps: {windows: [{days: [mon], from: '09:00', to: '17:00'}]}\n")
-	f, err := lookAt(p, Estate{Snapshot: preflight.Snapshot{Now: time.Date(2026, 11, 20, 16, 58, 30, 0, time.UTC)}})
+	f, err := lookAt(p, Estate{Now: time.Date(2026, 11, 20, 16, 58, 30, 0, time.UTC)})
 	if err != nil {
 		t.Fatal(err)
 	}

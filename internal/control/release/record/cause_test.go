@@ -19,8 +19,8 @@ func TestSampledTracesLinkToTheViewer(t *testing.T) {
 	key := outcome.Key{Color: outcome.Color(sdk.Blue), Name: "Place"}
 	totals := outcome.Totals{
 		Operations: []outcome.Operation{{Key: key, Marks: []outcome.MarkTally{
-			{Mark: outcome.Mark{Kind: outcome.Ended}, Tally: outcome.Tally{Earlier: 100, Recent: 20}},
-			{Mark: outcome.Mark{Kind: outcome.Failed}, Tally: outcome.Tally{Recent: 20}},
+			{Kind: outcome.Ended, Earlier: 100, Recent: 20},
+			{Kind: outcome.Failed, Recent: 20},
 		}}},
 		Examples: []outcome.ExampleSet{{Key: key, Result: outcome.ResultMark("500", true), Examples: []outcome.Example{
 			{Trace: outcome.Trace{ID: [16]byte{1}, State: outcome.Unsampled}}, {Trace: outcome.Trace{ID: [16]byte{2}, State: outcome.Sampled}},

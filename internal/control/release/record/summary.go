@@ -76,8 +76,8 @@ func (s ReleasedService) String() string {
 func (r *Record) Summary() Summary {
 	s := Summary{
 		Channel: r.Channel, Release: r.Release(), Stage: r.Stage, Result: r.State.StatusText(), Began: r.StartTime(),
-		Why:     message.Text(TruncateReason(r.ParsedPlan().Note)),
-		Details: Details{Services: r.releasedServices(), Requests: r.watch.Tally.Ended, Failed: r.watch.Tally.Failed},
+		Why:      message.Text(TruncateReason(r.ParsedPlan().Note)),
+		Services: r.releasedServices(), Requests: r.watch.Tally.Ended, Failed: r.watch.Tally.Failed,
 	}
 	if r.State.Over() {
 		s.Ended = r.Since

@@ -110,7 +110,7 @@ func removeField(n *yaml.Node, path []string) (found bool) {
 	if len(path) == 0 {
 		return false
 	}
-	name, rest := path[0], path[1:]
+	name, rest := path[0], path[1:] //nolint:gosec // the length is checked above
 	for i, child := range n.Content {
 		switch isKey := i%2 == 0; {
 		case n.Kind != yaml.MappingNode:

@@ -28,8 +28,8 @@ func newLastWatch(t *testing.T) *lastWatch {
 		t.Fatal(err)
 	}
 	w := &lastWatch{fleet: fleetsim.New(1, time.Unix(1_800_000_000, 0), 1, "order")}
-	w.state.Baseline = baseline.Sample{{Subject: baseline.Subject{Service: "order", Of: "requests"}, Ended: 100, Rate: 40}}
-	w.seen = measure.Observation{Situation: response.Situation{Plan: p, Phase: response.Ramp, Moment: response.Holding, Share: sdk.Both(1)}}
+	w.state.Baseline = baseline.Sample{{Service: "order", Of: "requests", Ended: 100, Rate: 40}}
+	w.seen = measure.Observation{Plan: p, Phase: response.Ramp, Moment: response.Holding, Share: sdk.Both(1)}
 	w.fleet.SetBlueShare(50)
 	for range 120 {
 		w.serveSecond(40, 0)

@@ -28,7 +28,7 @@ func newScript(t *testing.T, phase response.Phase, share response.Share) *script
 	}
 	s := &script{state: Begin(p), now: time.Unix(1_800_000_000, 0)}
 	s.state.Traffic = 40
-	s.seen = measure.Observation{Situation: response.Situation{Plan: p, Phase: phase, Share: share, PublishedAt: s.now, Since: s.now}}
+	s.seen = measure.Observation{Plan: p, Phase: phase, Share: share, PublishedAt: s.now, Since: s.now}
 	return s
 }
 

@@ -106,7 +106,7 @@ var (
 func leaving(blue int) response.Move { return response.Move{Before: shareOfBlue(blue)} }
 
 func sparing(color sdk.Color, bad, total int64) response.InSparing {
-	return response.InSparing{Color: color, Move: response.Move{Before: equalLoad, From: equalLoad, Unserved: stats.Counts{Bad: bad, Total: total}}}
+	return response.InSparing{Color: color, Before: equalLoad, From: equalLoad, Unserved: stats.Counts{Bad: bad, Total: total}}
 }
 
 func modeOf(m response.ModeState) response.Mode { return response.State{Current: m}.Mode() }

@@ -21,7 +21,7 @@ type State struct {
 
 // Begin returns the state of a new release.
 func Begin(p *plan.Plan) State {
-	return State{State: response.State{MayWitness: p.Verify.AllowsWitness()}}
+	return State{MayWitness: p.Verify.AllowsWitness()}
 }
 
 // Respond returns the next state and what the runner must do. The runner must store the state before it publishes

@@ -50,8 +50,8 @@ func TestNewRunnerContinuesExactly(t *testing.T) {
 	property.Check(t, func(t *rapid.T) {
 		p, now := drawPlan(t), time.Unix(1_800_000_000, 0).UTC()
 		traffic := rapid.SampledFrom([]float64{0, 3, 40, 5000}).Draw(t, "traffic")
-		kept := State{Memory: measure.Memory{Traffic: traffic, RampTraffic: traffic}}
-		stored, o := kept, measure.Observation{Situation: response.Situation{Plan: p, Share: sdk.Both(1), PublishedAt: now}}
+		kept := State{Traffic: traffic, RampTraffic: traffic}
+		stored, o := kept, measure.Observation{Plan: p, Share: sdk.Both(1), PublishedAt: now}
 		for _, o.Step = range p.Steps() {
 			o.Phase, o.Since = response.PhaseOf(o.Step), now
 			for a := (response.Action{}); response.WaitsBefore(o.Step) && a.Kind != response.Proceed; {

@@ -92,7 +92,7 @@ func TestRecordOfAReleaseOutlivesSettingsButNotTheNextRelease(t *testing.T) {
 	} {
 		backup := idle(5, sdk.Release{ID: "r1", Fence: 7})
 		backup[releaseID], backup["bluegreen.certificate.shop.blue"] = "revision: 8\n", "revision: 4\n"
-		got := Decide(Input{Backup: backup, Evidence: Evidence{DocumentCopies: idle(9, tt.last), HasReports: true}})
+		got := Decide(Input{Backup: backup, DocumentCopies: idle(9, tt.last), HasReports: true})
 		if got[0].Action != ActionSkipped || got[2].Action != tt.want {
 			t.Errorf("%s: got the certificate %s and the record %s, want skipped and %s", name, got[0].Action, got[2].Action, tt.want)
 		}
@@ -100,7 +100,7 @@ func TestRecordOfAReleaseOutlivesSettingsButNotTheNextRelease(t *testing.T) {
 }
 
 func TestFollowedChannelWithoutAnyTextIsRefused(t *testing.T) {
-	got := Decide(Input{Evidence: Evidence{Revisions: map[string]int64{channelID: 2}, HasReports: true}})
+	got := Decide(Input{Revisions: map[string]int64{channelID: 2}, HasReports: true})
 	if len(got) != 1 || !got[0].Action.IsRefusal() {
 		t.Errorf("got %v, want a refusal of the channel", got)
 	}

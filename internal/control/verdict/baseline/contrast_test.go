@@ -23,8 +23,8 @@ func contrastOfBlue(slots ...slotOfBoth) finding.Finding {
 	all := newSeries()
 	for _, s := range slots {
 		from := outcome.SlotOf(publishedAt) + s.slot
-		all.add(outcome.Entry, sdk.Blue, &outcome.Interval{From: from, Counts: outcome.Counts{Failed: s.blueFailed, Ended: s.blueAll}})
-		all.add(outcome.Entry, sdk.Green, &outcome.Interval{From: from, Counts: outcome.Counts{Failed: s.greenFailed, Ended: s.greenAll}})
+		all.add(outcome.Entry, sdk.Blue, &outcome.Interval{From: from, Failed: s.blueFailed, Ended: s.blueAll})
+		all.add(outcome.Entry, sdk.Green, &outcome.Interval{From: from, Failed: s.greenFailed, Ended: s.greenAll})
 	}
 	c := Counts{series: map[Subject]*series{wholeRequests: all}}
 	return c.Contrast(sdk.Blue, publishedAt.Add(-time.Minute), publishedAt, Sample{{Subject: wholeRequests}}, nil)

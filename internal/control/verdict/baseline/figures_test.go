@@ -34,7 +34,7 @@ func exactCounts(subject Subject, blue, green []work) Counts {
 	s := c.seriesOf(subject)
 	for color, slots := range map[sdk.Color][]work{sdk.Blue: blue, sdk.Green: green} {
 		for i, w := range slots {
-			in := &outcome.Interval{From: presentSlot - outcome.Slot(len(slots)-i), Counts: outcome.Counts{Failed: w[0], Ended: w[1]}}
+			in := &outcome.Interval{From: presentSlot - outcome.Slot(len(slots)-i), Failed: w[0], Ended: w[1]}
 			s.add(outcome.Call, color, in)
 		}
 	}
@@ -130,7 +130,7 @@ func TestRecoveryWeighsGoodAgainstBadWork(t *testing.T) {
 }
 
 func TestTallyTakesItsPartOfALongInterval(t *testing.T) {
-	c := Counts{completeUntil: 13, entries: []outcome.Interval{{From: 10, To: 14, Counts: outcome.Counts{Ended: 400, Failed: 40}}}}
+	c := Counts{completeUntil: 13, entries: []outcome.Interval{{From: 10, To: 14, Ended: 400, Failed: 40}}}
 	tally := Tally{Until: 11}.Add(c)
 	wantText(t, "20 of 200 requests failed in the release (estimated)", tally.Message(nil))
 	wantText(t, "20 of 200 requests failed in the release (estimated), and 1 of 50 in the baseline", tally.Message(Sample{{Subject: wholeRequests, Ended: 50, Failed: 1}}))
@@ -220,9 +220,9 @@ func TestOnlyMessagesRecoverOnTheOtherColour(t *testing.T) {
 
 func TestTrafficIsThatOfAServiceAfterItsFirstSlot(t *testing.T) {
 	c := Read(blueIsOut, nil, jobTime)
-	stream := outcome.Stream{Key: outcome.Key{Kind: outcome.Call, Color: uint8(sdk.Green)}}
+	stream := outcome.Stream{Kind: outcome.Call, Color: uint8(sdk.Green)}
 	for i, ended := range []int64{1, 60, 63} {
-		stream.Intervals = append(stream.Intervals, outcome.Interval{From: presentSlot - 3 + outcome.Slot(i), Counts: outcome.Counts{Ended: ended}})
+		stream.Intervals = append(stream.Intervals, outcome.Interval{From: presentSlot - 3 + outcome.Slot(i), Ended: ended})
 	}
 	c.addProcess(blueIsOut, &sdk.Identity{Service: "order"}, &outcome.History{CompleteUntil: jobTime, Streams: []outcome.Stream{stream}}, presentSlot-3)
 	wantText(t, "12.3", append(c.Sample(time.Time{}, sdk.Green), Level{Subject: wholeRequests, Rate: 99}).Traffic())

@@ -16,7 +16,7 @@ func countsOf(requestsBySlot ...int64) Counts {
 	c := Counts{series: map[Subject]*series{}, firstSlot: first, completeUntil: first + outcome.Slot(len(requestsBySlot))}
 	s := c.seriesOf(Subject{"order", requests})
 	for i, n := range requestsBySlot {
-		s.add(outcome.Call, sdk.Green, &outcome.Interval{From: first + outcome.Slot(i), Counts: outcome.Counts{Ended: n}})
+		s.add(outcome.Call, sdk.Green, &outcome.Interval{From: first + outcome.Slot(i), Ended: n})
 	}
 	return c
 }
@@ -75,7 +75,7 @@ func TestManyQuieterServicesShowNoRushByChance(t *testing.T) {
 					mean *= growthOfOne
 				}
 				usual = append(usual, Level{Subject: subject, Ended: before, Rate: float64(before) / 15, RecentRate: float64(before) / 15})
-				c.seriesOf(subject).add(outcome.Call, sdk.Green, &outcome.Interval{From: c.firstSlot, Counts: outcome.Counts{Ended: arrivals(mean)}})
+				c.seriesOf(subject).add(outcome.Call, sdk.Green, &outcome.Interval{From: c.firstSlot, Ended: arrivals(mean)})
 			}
 			if c.Growth(usual).Recent > rush {
 				rushes++

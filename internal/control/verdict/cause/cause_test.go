@@ -43,7 +43,7 @@ func reportsOf(steps ...[]work) (reports []sdk.Report) {
 }
 
 func (w work) count(c *outcome.Channel, color sdk.Color, seed uint32, isSampled bool) {
-	r := outcome.Request{Key: outcome.Key{Kind: w.kind, Color: outcome.Color(color), Name: w.name}, Seed: seed, Code: w.code, HasFailed: w.code != "" && w.code != "404", Took: time.Millisecond}
+	r := outcome.Request{Kind: w.kind, Color: outcome.Color(color), Name: w.name, Seed: seed, Code: w.code, HasFailed: w.code != "" && w.code != "404", Took: time.Millisecond}
 	if r.Trace = (outcome.Trace{ID: [16]byte{byte(seed), byte(seed >> 8)}, State: outcome.Unsampled}); isSampled {
 		r.Trace.State = outcome.Sampled
 	}

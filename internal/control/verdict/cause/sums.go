@@ -81,7 +81,7 @@ func (c *sums) addAttempts(caller string, h *outcome.History) {
 				all.Earlier, bad.Earlier = all.Earlier+in.Ended, bad.Earlier+in.Failed
 			}
 		}
-		c.add(caller, &outcome.Operation{Key: s.Key, Marks: []outcome.MarkTally{{Mark: outcome.Mark{Kind: outcome.Ended}, Tally: all}, {Mark: failed, Tally: bad}}})
+		c.add(caller, &outcome.Operation{Key: s.Key, Marks: []outcome.MarkTally{{Kind: outcome.Ended, Tally: all}, {Mark: failed, Tally: bad}}})
 		c.failedCalls[callEdge{caller, s.Name, sdk.Color(s.Color)}] += bad.All()
 	}
 }

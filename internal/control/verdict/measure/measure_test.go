@@ -192,7 +192,7 @@ func TestHarmContinuesOrReplacesAnEpisode(t *testing.T) {
 		"a burst without old code": {response.SecondDeployment, time.Minute, false, true, began},
 	} {
 		e := Episode{Since: began, SeenAt: now.Add(-tt.gap), Recovery: baseline.Recovery{Harmed: 0.5}}
-		o := &Observation{Situation: response.Situation{Phase: tt.phase}}
+		o := &Observation{Phase: tt.phase}
 		e, isLasting := e.withHarm(&baseline.Harm{IsLasting: tt.isLasting, Since: now}, o, sdk.Blue, now)
 		if !e.Since.Equal(tt.want) || isLasting != tt.wantsLasting {
 			t.Errorf("%s: got %v and %t, want %v and %t", name, e.Since, isLasting, tt.want, tt.wantsLasting)

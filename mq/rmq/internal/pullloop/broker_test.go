@@ -33,7 +33,7 @@ func startOnSlave(t *testing.T) (*rocketmq.Server, *Loop, <-chan int64) {
 	l := Start(Config{
 		Group: "stock", ClientID: "a", Subscriptions: []Subscription{NewSubscription("orders", "", "")}, Brokers: route.Slaves, UsesQueueLocks: true,
 		StartPosition: StartPosition{Kind: FromFirstOffset}, Log: slog.New(slog.DiscardHandler), Timings: Timings{HeartbeatInterval: time.Hour},
-		Limits:         Limits{MessagesPerPull: 32, MaxHandlers: 1, MaxInFlightMessages: 32, MaxInFlightBytes: 1 << 20, MaxOffsetSpan: 100},
+		MessagesPerPull: 32, MaxHandlers: 1, MaxInFlightMessages: 32, MaxInFlightBytes: 1 << 20, MaxOffsetSpan: 100,
 		LookupRoute:    func(context.Context, string) (*remoting.Route, error) { return route, nil },
 		AllocateQueues: func(queues []*primitive.MessageQueue, _ []string) Allocation { return Allocation{Own: queues} },
 		OwnsMessage:    func(context.Context, *primitive.MessageExt) (bool, error) { return true, nil },

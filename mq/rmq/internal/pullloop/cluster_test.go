@@ -42,7 +42,7 @@ func config(t *testing.T, s *rocketmq.Server, handle func(*primitive.MessageExt)
 			return pullloop.Allocation{Own: allocateRanges(queues, members, id)}
 		},
 		StartPosition: pullloop.StartPosition{Kind: pullloop.FromFirstOffset}, UsesQueueLocks: true,
-		Limits:      pullloop.Limits{MessagesPerPull: 32, MaxHandlers: 20, MaxInFlightMessages: 1024, MaxInFlightBytes: 1 << 20, MaxOffsetSpan: 1000, MaxTries: 16},
+		MessagesPerPull: 32, MaxHandlers: 20, MaxInFlightMessages: 1024, MaxInFlightBytes: 1 << 20, MaxOffsetSpan: 1000, MaxTries: 16,
 		OwnsMessage: func(context.Context, *primitive.MessageExt) (bool, error) { return true, nil },
 		Handle:      func(_ *primitive.MessageQueue, msgs []*primitive.MessageExt) pullloop.Result { return handle(msgs[0]) },
 		Log:         slog.New(slog.DiscardHandler), Timings: pullloop.Timings{RetryDelay: 20 * time.Millisecond},
