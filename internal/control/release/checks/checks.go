@@ -136,13 +136,13 @@ func health(s *Snapshot, m *Memory) Result {
 		return Result{}
 	}
 	cause, _ := rec.ReasonAgainstRollback()
-	o := measure.Observation{Reports: f.Reports, Verdict: f.Verdict, Coverage: f.Coverage,
-		Situation: response.Situation{
-			Plan: rec.ParsedPlan(), Step: rec.Step(), Phase: response.Unwatched, Moment: s.Moment, Since: rec.Since, Patience: g.Patience,
-			IsOverridden: rec.IsOverridden(g.Name) && !f.Coverage.IsCompared, HasPublishFailed: m.HasPublishFailed,
-			Share: f.Rules.Share, PublishedAt: f.PublishedAt, IsByHand: f.Rules.Release.ByHand,
-			CanRestore: rec.CanRestore(), IsDeploying: rec.IsDeploying(s.Now), HasOldCodeFailed: cause == response.OldCode,
-		}}
+	o := measure.Observation{
+		Reports: f.Reports, Verdict: f.Verdict, Coverage: f.Coverage,
+		Plan: rec.ParsedPlan(), Step: rec.Step(), Phase: response.Unwatched, Moment: s.Moment, Since: rec.Since, Patience: g.Patience,
+		IsOverridden: rec.IsOverridden(g.Name) && !f.Coverage.IsCompared, HasPublishFailed: m.HasPublishFailed,
+		Share: f.Rules.Share, PublishedAt: f.PublishedAt, IsByHand: f.Rules.Release.ByHand,
+		CanRestore: rec.CanRestore(), IsDeploying: rec.IsDeploying(s.Now), HasOldCodeFailed: cause == response.OldCode,
+	}
 	if f.Rules.IsActive() {
 		o.Phase = rec.WatchPhase()
 		o.Counts = baseline.Sum(f.Rules, f.Counts, s.Now)
