@@ -187,8 +187,8 @@ func (s *suite) testConfigSearch(t *testing.T) {
 		for _, item := range page.PageItems {
 			suffix := strings.TrimPrefix(item.DataId, prefix)
 			ids = append(ids, suffix)
-			// With Nacos 3, the client leaves Group, Content and Tenant empty.
-			want := model.ConfigItem{Id: item.Id, DataId: prefix + suffix, Md5: md5Hex("content" + suffix)}
+			// With Nacos 3, the list has no content.
+			want := model.ConfigItem{Id: item.Id, DataId: prefix + suffix, Group: configGroup, Tenant: "public", Md5: md5Hex("content" + suffix)}
 			if item != want || item.Id == "" {
 				t.Errorf("search %s %s: got %+v, want %+v with an ID", kind, dataID, item, want)
 			}
