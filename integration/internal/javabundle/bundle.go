@@ -136,7 +136,7 @@ func (b Bundle) downloadJars(ctx context.Context, dir, lib string) error {
 // ensureCompiledClasses compiles the sources into a directory with a name that depends on their
 // contents.
 func (b Bundle) ensureCompiledClasses(ctx context.Context, tools javaInstallation, dir string, r *Resolved) (string, error) {
-	parts := [][]byte{[]byte(tools.version)}
+	parts := [][]byte{[]byte(tools.version), []byte(classFileRelease)}
 	for _, files := range []map[string][]byte{b.Sources, b.Resources} {
 		for _, name := range sortedKeys(files) {
 			parts = append(parts, []byte(name), files[name])
@@ -166,6 +166,10 @@ func (b Bundle) ensureCompiledClasses(ctx context.Context, tools javaInstallatio
 	return classes, nil
 }
 
+// classFileRelease is the version of Java that the classes are compiled for. The Spring in Nacos 2.2 cannot read
+// those of Java 25.
+const classFileRelease = "17"
+
 // compileSources writes the sources below src and compiles them into out. The class path is lib.
 func compileSources(ctx context.Context, lib string, sources map[string][]byte, src, out string) error {
 	javac, err := exec.LookPath("javac")
@@ -175,7 +179,7 @@ func compileSources(ctx context.Context, lib string, sources map[string][]byte, 
 	if err := errors.Join(os.MkdirAll(out, 0o755), writeFiles(src, sources)); err != nil {
 		return err
 	}
-	args := []string{"-nowarn", "-proc:none", "-encoding", "UTF-8", "-cp", filepath.Join(lib, "*"), "-d", out}
+	args := []string{"--release", classFileRelease, "-nowarn", "-proc:none", "-encoding", "UTF-8", "-cp", filepath.Join(lib, "*"), "-d", out}
 	for _, name := range sortedKeys(sources) {
 		args = append(args, filepath.Join(src, filepath.FromSlash(name)))
 	}
