@@ -10,6 +10,7 @@ import (
 
 	"go.opentelemetry.io/otel/trace"
 
+	"github.com/bluegreen-go/bluegreen/internal/report/outcome"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -28,21 +29,26 @@ func (r *recentTraces) slotOf(hash sdk.Seed) *atomic.Uint64 {
 	return &r.slots[hash%recentTraceSlots]
 }
 
+// newSeed returns the seed for random bits or a hash. It never has the mark of testers, whose requests skip the brake
+// and the gate.
+func newSeed(bits uint32) sdk.Seed { return sdk.Seed(outcome.UnmarkTester(bits)) }
+
 // seedOf returns the seed for work without decisions, and reports whether earlier work has used the same draw.
-// The seed of an unknown trace is its hash, on which all processes agree. Without a trace, it is random.
+// The seed of an unknown trace comes from its hash, on which all processes agree. Without a trace, it is random.
 func (r *recentTraces) seedOf(ctx context.Context) (seed sdk.Seed, isRepeated bool) {
 	id := trace.SpanContextFromContext(ctx).TraceID()
 	if !id.IsValid() {
-		return sdk.Seed(rand.Uint32()), false
+		return newSeed(rand.Uint32()), false
 	}
 	hash := sdk.SeedOf(id)
+	seed = newSeed(uint32(hash))
 	for slot := r.slotOf(hash); ; {
 		known := slot.Load()
 		if sdk.Seed(known>>32) == hash {
 			return sdk.Seed(known), true
 		}
-		if slot.CompareAndSwap(known, uint64(hash)<<32|uint64(hash)) {
-			return hash, false
+		if slot.CompareAndSwap(known, uint64(hash)<<32|uint64(seed)) {
+			return seed, false
 		}
 	}
 }
@@ -55,7 +61,7 @@ func (r *recentTraces) drawSeed(request *http.Request) sdk.Seed {
 
 // drawSeedFor returns a random seed, and makes it that of a trace. id may be invalid.
 func (r *recentTraces) drawSeedFor(id trace.TraceID) sdk.Seed {
-	seed := sdk.Seed(rand.Uint32())
+	seed := newSeed(rand.Uint32())
 	if id.IsValid() {
 		hash := sdk.SeedOf(id)
 		r.slotOf(hash).Store(uint64(hash)<<32 | uint64(seed))

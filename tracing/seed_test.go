@@ -2,6 +2,7 @@ package tracing
 
 import (
 	"context"
+	"encoding/binary"
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
@@ -9,6 +10,7 @@ import (
 
 	"go.opentelemetry.io/otel/trace"
 
+	"github.com/bluegreen-go/bluegreen/internal/report/outcome"
 	"github.com/bluegreen-go/bluegreen/internal/test/tracedteam"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -68,6 +70,35 @@ func TestTraceOfACustomerChoosesNoColor(t *testing.T) {
 		}
 		if min(colors[sdk.Blue], colors[sdk.Green]) < 350 { // over nine standard deviations
 			t.Errorf("%s: got the draws %v, want about 500 of each colour", habit, colors)
+		}
+	}
+}
+
+// A request with the mark of testers skips the brake and the gate. One in 65,536 unchecked seeds would have it.
+func TestNoSeedHasTheMarkOfTestersByChance(t *testing.T) {
+	var traces recentTraces
+	for name, draw := range map[string]func(trace.TraceID) sdk.Seed{
+		"without a trace": func(trace.TraceID) sdk.Seed {
+			seed, _ := traces.seedOf(t.Context())
+			return seed
+		},
+		"from outside": traces.drawSeedFor,
+		"the first and the second call of a trace": func(id trace.TraceID) sdk.Seed {
+			ctx := trace.ContextWithSpanContext(t.Context(), trace.NewSpanContext(trace.SpanContextConfig{TraceID: id}))
+			first, _ := traces.seedOf(ctx)
+			if second, isRepeated := traces.seedOf(ctx); second != first || !isRepeated {
+				t.Fatalf("trace %v: got the seed %x, repeated: %t; want %x again", id, second, isRepeated, first)
+			}
+			return first
+		},
+	} {
+		for i := range uint64(1 << 20) {
+			var id trace.TraceID
+			binary.BigEndian.PutUint64(id[:], i+1)
+			if seed := draw(id); outcome.IsTester(uint32(seed), "") {
+				t.Errorf("%s: got the seed %x, want none with the mark of testers", name, seed)
+				break
+			}
 		}
 	}
 }

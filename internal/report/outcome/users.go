@@ -11,11 +11,7 @@ func MarkUser(seed uint32, salt, key string) uint32 {
 			hash = (hash ^ uint32(text[i])) * 16777619
 		}
 	}
-	user := (hash ^ hash<<16) & testerMask
-	if user == testerMark {
-		user = 0
-	}
-	return user | seed&^testerMask
+	return UnmarkTester((hash^hash<<16)&testerMask | seed&^testerMask)
 }
 
 // UserCount is a lower bound of the bad requests of one user.
