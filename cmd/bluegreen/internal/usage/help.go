@@ -43,31 +43,32 @@ func isConnectionFlag(f *pflag.Flag) bool {
 // MarkWaitFlag makes the help list a flag under the heading for waits.
 func MarkWaitFlag(f *pflag.Flag) { f.Annotations = map[string][]string{waitFlagKey: nil} }
 
-// writeLocalFlags writes the flags of a command, and then those for waits.
-func writeLocalFlags(b *strings.Builder, cmd *cobra.Command) {
-	own, waits := pflag.NewFlagSet("", pflag.ContinueOnError), pflag.NewFlagSet("", pflag.ContinueOnError)
-	cmd.LocalFlags().VisitAll(func(f *pflag.Flag) {
-		if _, isForWaits := f.Annotations[waitFlagKey]; isForWaits {
-			waits.AddFlag(f)
-		} else {
-			own.AddFlag(f)
-		}
-	})
-	writeSection(b, "Flags:", formatFlags(own, 0))
-	writeSection(b, "Flags for the waits for processes (the defaults suit most fleets):", formatFlags(waits, 0))
+func isWaitFlag(f *pflag.Flag) bool {
+	_, isMarked := f.Annotations[waitFlagKey]
+	return isMarked
 }
 
-// formatFlags returns the lines that describe the flags. They are wrapped at width, unless that is 0.
-func formatFlags(flags *pflag.FlagSet, width int) string {
-	shown := pflag.NewFlagSet("", pflag.ContinueOnError)
+// writeLocalFlags writes the flags of a command, and then those for waits.
+func writeLocalFlags(b *strings.Builder, cmd *cobra.Command) {
+	own := cmd.LocalFlags()
+	writeSection(b, "Flags:", formatFlags(own, 0, func(f *pflag.Flag) bool { return !isWaitFlag(f) }))
+	writeSection(b, "Flags for the waits for processes (the defaults suit most fleets):", formatFlags(own, 0, isWaitFlag))
+}
+
+// formatFlags returns the lines that describe the listed flags. They are wrapped at width, unless that is 0.
+func formatFlags(flags *pflag.FlagSet, width int, isListed func(*pflag.Flag) bool) string {
+	listed := pflag.NewFlagSet("", pflag.ContinueOnError)
 	flags.VisitAll(func(f *pflag.Flag) {
+		if !isListed(f) {
+			return
+		}
 		plain := *f
 		if f.Value.Type() == "bool" { // without its method IsBoolFlag, pflag adds no "[=true|false]" to the name
 			plain.Value = struct{ pflag.Value }{f.Value}
 		}
-		shown.AddFlag(&plain)
+		listed.AddFlag(&plain)
 	})
-	return shown.FlagUsagesWrapped(width)
+	return listed.FlagUsagesWrapped(width)
 }
 
 // formatHelp returns the help of a command, from the usage line on.
@@ -120,18 +121,15 @@ func commandsOf(cmd *cobra.Command, groupID string) (listed []*cobra.Command) {
 }
 
 func writeGlobalFlags(b *strings.Builder, cmd *cobra.Command) {
-	described := pflag.NewFlagSet("", pflag.ContinueOnError)
+	writeSection(b, "Global Flags:", formatFlags(cmd.InheritedFlags(), 0, func(f *pflag.Flag) bool {
+		return UsesGlobalFlag(cmd, f.Name) && !isConnectionFlag(f)
+	}))
 	var connection []string
 	cmd.InheritedFlags().VisitAll(func(f *pflag.Flag) {
-		switch {
-		case !UsesGlobalFlag(cmd, f.Name):
-		case isConnectionFlag(f):
+		if UsesGlobalFlag(cmd, f.Name) && isConnectionFlag(f) {
 			connection = append(connection, "--"+f.Name)
-		default:
-			described.AddFlag(f)
 		}
 	})
-	writeSection(b, "Global Flags:", formatFlags(described, 0))
 	const namesPerLine = 6
 	var lines strings.Builder
 	for names := range slices.Chunk(connection, namesPerLine) {

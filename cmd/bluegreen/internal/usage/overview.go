@@ -73,7 +73,7 @@ func formatOverview(root *cobra.Command, first []string, topics []Topic) string 
 	}
 	writeUsageAndExamples(&b, root)
 	writeSection(&b, "Commands for a release by plan:", commands.String())
-	writeSection(&b, "Flags:", describeFlags(root, func(f *pflag.Flag) bool {
+	writeSection(&b, "Flags:", formatFlags(root.LocalFlags(), screenWidth, func(f *pflag.Flag) bool {
 		return root.PersistentFlags().Lookup(f.Name) == nil || UsesGlobalFlag(root, f.Name)
 	}))
 	writeSection(&b, "More help:", "  "+root.Name()+" help COMMAND      one command, with its flags and examples\n"+topicLines.String())
@@ -85,23 +85,13 @@ func DescribeCommands(root *cobra.Command) string {
 	var b strings.Builder
 	writeSubcommands(&b, root)
 	root.InitDefaultHelpFlag()
-	writeSection(&b, "Flags:", describeFlags(root, func(f *pflag.Flag) bool { return !isConnectionFlag(f) }))
+	writeSection(&b, "Flags:", formatFlags(root.LocalFlags(), screenWidth, func(f *pflag.Flag) bool { return !isConnectionFlag(f) }))
 	return b.String()
 }
 
 // DescribeConnectionFlags returns the flags that [MarkConnectionFlag] has marked.
 func DescribeConnectionFlags(root *cobra.Command) string {
-	return describeFlags(root, isConnectionFlag)
-}
-
-func describeFlags(cmd *cobra.Command, isListed func(*pflag.Flag) bool) string {
-	listed := pflag.NewFlagSet("", pflag.ContinueOnError)
-	cmd.LocalFlags().VisitAll(func(f *pflag.Flag) {
-		if isListed(f) {
-			listed.AddFlag(f)
-		}
-	})
-	return formatFlags(listed, screenWidth)
+	return formatFlags(root.LocalFlags(), screenWidth, isConnectionFlag)
 }
 
 // FormatRow returns a label and a text next to it. The text continues in its column if the screen is too narrow.
