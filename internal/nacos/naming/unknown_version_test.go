@@ -12,7 +12,6 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/devstack"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/private"
-	"github.com/bluegreen-go/bluegreen/internal/process/libversion"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/internal/test/tempdir"
 )
@@ -20,7 +19,7 @@ import (
 func TestClientsWorkWithoutPrivatePartsOfUnknownVersion(t *testing.T) {
 	known, logger := private.Library, slog.Default()
 	defer func() { private.Library = known; slog.SetDefault(logger) }()
-	private.Library = &libversion.Library{Module: known.Module, SampleFunc: known.SampleFunc}
+	private.Library = known.WithOtherShape()
 	var log strings.Builder
 	slog.SetDefault(slog.New(slog.NewTextHandler(&log, &slog.HandlerOptions{Level: slog.LevelWarn})))
 

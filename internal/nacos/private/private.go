@@ -14,7 +14,6 @@ import (
 // Library says whether the fields of naming clients may be used. Only tests replace it.
 var Library = libversion.Declare(&libversion.Library{
 	Module:               "github.com/nacos-group/nacos-sdk-go/v2",
-	KnownVersions:        []string{"v2.3.6"},
 	SampleFunc:           rpc.NewGrpcClient,
 	UnknownVersionImpact: "refusals of Nacos have no reason, and a client can lose its registrations after a restart of Nacos",
 	CheckShape:           checkShape,

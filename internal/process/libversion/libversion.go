@@ -17,19 +17,16 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/input/value"
 )
 
-// envTrustedModules is the environment variable that lists modules whose version counts as known, whatever
-// it is. It is for forks, and for builds that record no versions. It never overrides a wrong shape.
+// envTrustedModules is the environment variable that lists modules whose version never counts as unsafe. It
+// does not override a wrong shape.
 const envTrustedModules = "BLUE_GREEN_TRUSTED_MODULES"
 
 // Library describes a library with private parts. Pass it to [Declare]. A test of the
-// fallback replaces the variable with a Library that has neither KnownVersions nor CheckShape.
+// fallback replaces the variable with the result of [Library.WithOtherShape].
 type Library struct {
 	// Module is the module path.
 	Module string
-	// KnownVersions lists the versions whose private parts are known, such as "v2.3.6".
-	KnownVersions []string
-	// CheckShape returns an error unless the private parts have the expected names and types. With it, other versions
-	// count as known too. Leave it nil for parts whose safety does not follow from their shape.
+	// CheckShape returns an error unless the private parts have the expected names and types.
 	CheckShape func() error
 	// UnsafeVersions lists the versions that must be left alone whatever their shape is.
 	UnsafeVersions []string
@@ -44,8 +41,15 @@ type Library struct {
 	obstacle            error // nil: the private parts may be used
 }
 
-// IsKnown reports whether the private parts of the linked version may be used. Without CheckShape, a fork, a
-// local directory and a version that cannot be determined are unknown, unless [envTrustedModules] names the module.
+// WithOtherShape returns a library that is like l, but whose private parts are unknown. It is for tests.
+func (l *Library) WithOtherShape() *Library {
+	return &Library{
+		Module: l.Module, SampleFunc: l.SampleFunc, UnknownVersionImpact: l.UnknownVersionImpact,
+		CheckShape: func() error { return errors.New("a test has changed their shape") },
+	}
+}
+
+// IsKnown reports whether the private parts of the linked version may be used.
 // IsKnown may be called concurrently, and from init.
 func (l *Library) IsKnown() bool {
 	l.checkOnce.Do(func() {
@@ -58,15 +62,10 @@ func (l *Library) IsKnown() bool {
 
 func (l *Library) findObstacle() error {
 	isTrusted := slices.Contains(value.List(value.Getenv(envTrustedModules)), l.Module)
-	switch {
-	case !isTrusted && slices.Contains(l.UnsafeVersions, l.linkedVersion):
+	if !isTrusted && slices.Contains(l.UnsafeVersions, l.linkedVersion) {
 		return errors.New("they are known to be unsafe with this version")
-	case l.CheckShape != nil:
-		return l.CheckShape()
-	case !isTrusted && !slices.Contains(l.KnownVersions, l.linkedVersion):
-		return fmt.Errorf("they need version %s", strings.Join(l.KnownVersions, " or "))
 	}
-	return nil
+	return l.CheckShape()
 }
 
 // IsKnownOrWarn is like IsKnown, but logs a warning the first time that it returns false. A nil log

@@ -36,27 +36,33 @@ func TestLinkedVersionHonoursReplaceAndFallsBackToSourcePath(t *testing.T) {
 	}
 }
 
-func TestOnlyUnknownVersionWarnsAndOnlyOnce(t *testing.T) {
-	for version, wantWarnings := range map[string]int{"v3.0.6": 0, "v3.0.0": 1} {
+func hasKnownShape() error { return nil }
+
+func TestOnlyUnknownShapeWarnsAndOnlyOnce(t *testing.T) {
+	known := &Library{Module: "go.yaml.in/yaml/v3", SampleFunc: yaml.Marshal, CheckShape: hasKnownShape}
+	for lib, wantWarnings := range map[*Library]int{known: 0, known.WithOtherShape(): 1} {
 		var out strings.Builder
 		log := slog.New(slog.NewTextHandler(&out, nil))
-		lib := &Library{Module: "go.yaml.in/yaml/v3", KnownVersions: []string{version}, SampleFunc: yaml.Marshal}
 		for range 2 {
 			if got, want := lib.IsKnownOrWarn(log), wantWarnings == 0; got != want {
-				t.Errorf("tested version %s: got known=%t, want %t", version, got, want)
+				t.Errorf("got known=%t, want %t", got, want)
 			}
 		}
 		if got := strings.Count(out.String(), "version=v3.0.6"); got != wantWarnings {
-			t.Errorf("tested version %s: got %d warnings, want %d: %s", version, got, wantWarnings, &out)
+			t.Errorf("got %d warnings, want %d: %s", got, wantWarnings, &out)
 		}
 	}
 }
 
-func TestTrustedModuleIsKnownInAnyVersion(t *testing.T) {
-	t.Setenv(envTrustedModules, "example.com/a, example.com/b")
-	for module, want := range map[string]bool{"example.com/b": true, "example.com/c": false} {
-		if got := (&Library{Module: module}).IsKnown(); got != want {
-			t.Errorf("%s: got %t, want %t", module, got, want)
+func TestTrustOverridesAnUnsafeVersionButNoShape(t *testing.T) {
+	for trusted, want := range map[string]bool{"example.com/a, go.yaml.in/yaml/v3": true, "example.com/a": false} {
+		t.Setenv(envTrustedModules, trusted)
+		lib := &Library{Module: "go.yaml.in/yaml/v3", SampleFunc: yaml.Marshal, CheckShape: hasKnownShape, UnsafeVersions: []string{"v3.0.6"}}
+		if got := lib.IsKnown(); got != want {
+			t.Errorf("trusted %s: got known=%t, want %t", trusted, got, want)
+		}
+		if lib.WithOtherShape().IsKnown() {
+			t.Errorf("trusted %s: got known=true for another shape, want false", trusted)
 		}
 	}
 }

@@ -22,7 +22,6 @@ import (
 // when it is installed. Only tests replace the variable.
 var Library = libversion.Declare(&libversion.Library{
 	Module:               "dubbo.apache.org/dubbo-go/v3",
-	KnownVersions:        []string{"v3.3.2"},
 	SampleFunc:           common.NewURL,
 	UnknownVersionImpact: "a caller does not count its open streams as in flight, and keeps connections to drained instances",
 	CheckShape:           checkStreams,

@@ -6,8 +6,6 @@ import (
 	"testing"
 
 	"dubbo.apache.org/dubbo-go/v3/protocol/base"
-
-	"github.com/bluegreen-go/bluegreen/internal/process/libversion"
 )
 
 // fakeInvoker has the fields of a triple invoker. TestConnectionOfRemovedInstanceIsClosed in package
@@ -30,7 +28,7 @@ func TestInvokerIsAccessibleOnlyInKnownVersion(t *testing.T) {
 	}
 	known := Library
 	defer func() { Library = known }()
-	Library = &libversion.Library{Module: known.Module, SampleFunc: known.SampleFunc}
+	Library = known.WithOtherShape()
 	if endWatch, transport, _ := TripleInvoker(invoker); endWatch != nil || transport != nil {
 		t.Errorf("unknown version: got %v and %v, want nil", endWatch, transport)
 	}

@@ -10,7 +10,6 @@ import (
 	"dubbo.apache.org/dubbo-go/v3/protocol/result"
 	"dubbo.apache.org/dubbo-go/v3/protocol/triple/triple_protocol"
 
-	"github.com/bluegreen-go/bluegreen/internal/process/libversion"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/rpc/internal/private"
 )
@@ -116,7 +115,7 @@ func TestStreamsOfUnknownVersionAreLeftAlone(t *testing.T) {
 	setStreamConn(t, stream, conn)
 	known := private.Library
 	defer func() { private.Library = known }()
-	private.Library = &libversion.Library{Module: known.Module, SampleFunc: known.SampleFunc}
+	private.Library = known.WithOtherShape()
 	if res := (&result.RPCResult{Rest: stream}); HasTrackableStream(res) || TrackStream(t.Context(), call, res) || call.inFlight.Load() != 0 {
 		t.Error("the stream is followed")
 	}

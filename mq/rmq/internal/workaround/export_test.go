@@ -6,14 +6,12 @@ import (
 	"testing"
 
 	"github.com/apache/rocketmq-client-go/v2"
-
-	"github.com/bluegreen-go/bluegreen/internal/process/libversion"
 )
 
 // SimulateUnknownVersion makes the linked version of the client unknown until the test ends.
 func SimulateUnknownVersion(t *testing.T) {
 	known := library
-	library = &libversion.Library{Module: known.Module, SampleFunc: known.SampleFunc, UnknownVersionImpact: known.UnknownVersionImpact}
+	library = known.WithOtherShape()
 	t.Cleanup(func() { library = known })
 }
 

@@ -18,8 +18,7 @@ import (
 )
 
 var library = libversion.Declare(&libversion.Library{
-	Module:        "github.com/apache/rocketmq-client-go/v2",
-	KnownVersions: []string{"v2.1.2"},
+	Module: "github.com/apache/rocketmq-client-go/v2",
 	CheckShape: func() error {
 		return checkShape(reflect.TypeFor[consumer.Option]().In(0), reflect.TypeOf(producer.NewTransactionProducer).Out(0))
 	},
