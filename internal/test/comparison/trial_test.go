@@ -25,8 +25,9 @@ const (
 	stopWindow = 45 * time.Second
 	// lateness is how long a late Nacos or provider stays away.
 	lateness = 15 * time.Second
-	// usersLateness is above the time in which a process connects again and the grace period of its login ends.
-	usersLateness = 50 * time.Second
+	// usersLateness is above the time in which a process connects again, the grace period of its login ends, and
+	// it repeats its registration. The last two take up to 20 s and 30 s.
+	usersLateness = 90 * time.Second
 
 	// rulesWait is above the time in which the requests of a starting provider wait for its rules. A caller that has the
 	// address would otherwise meet this wait only in some runs.
