@@ -32,7 +32,11 @@ var (
 	}
 	isUnreadyWithoutLogin = &reason{
 		situation: "a dubbo-go caller has a wrong password",
-		reference: plain, allows: outcome{callerReadiness: neverReady},
+		reference: plain, allows: outcome{callerStart: runs, callerReadiness: neverReady},
+	}
+	runsWithoutLogin = &reason{
+		situation: "a dubbo-go caller has no login, but Nacos needs one",
+		reference: plain, allows: outcome{callerStart: runs, callerReadiness: ready},
 	}
 	needsLoginInVariables = &reason{
 		situation: "`BLUE_GREEN_NACOS_ADDR` is set, but only dubbo-go has the login",

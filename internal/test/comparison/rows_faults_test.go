@@ -40,7 +40,7 @@ var faultRows = []row{
 	},
 	{
 		name: "no login", registry: onlyRegistry, prepare: requireLogin, order: together, lacksRules: true,
-		failsWithoutSDK: true, cause: loginRefusal,
+		failsWithoutSDK: true, cause: loginRefusal, reasons: []*reason{runsWithoutLogin},
 	},
 	{
 		name: "login in the file and address in a variable", registry: rightLogin + ", " + onlyRegistry, env: []string{nacosAddress},
