@@ -26,6 +26,9 @@ import (
 func dubboPickers() map[string]func(list []base.Invoker) func(int) {
 	ways := map[string]func([]base.Invoker) func(int){}
 	for _, name := range extension.GetAllLoadbalanceNames() {
+		if name == rpc.LoadBalancer { // the import of package rpc registers it
+			continue
+		}
 		b := extension.GetLoadbalance(name)
 		ways[name] = func(list []base.Invoker) func(int) { return newSelectLoop(b, list) }
 	}
