@@ -90,30 +90,27 @@ func TestAddressesOfReleasedVersionsHaveContent(t *testing.T) {
 	}
 }
 
-// measureContent returns the size of the section with this anchor, without its heading and its links. An empty anchor
-// selects the whole text.
+// measureContent returns the size of the section with this anchor and of its subsections. An empty anchor selects the
+// whole text.
 func measureContent(text, anchor string) int {
-	size, level, isSelected, isCode := 0, 0, anchor == "", false
-	for line := range strings.Lines(text) {
-		isCode = isCode != codeFencePattern.MatchString(line)
-		heading := headingPattern.FindStringSubmatch(line)
-		switch {
-		case heading == nil || isCode:
-			if isSelected {
-				size += len(strings.TrimSpace(inlineLinkPattern.ReplaceAllString(line, "")))
-			}
-		case headingAnchor(heading[2]) == anchor:
-			isSelected, level = true, len(heading[1])
-		case len(heading[1]) <= level:
-			return size
+	sections := parseMarkdown("", text).sections
+	first := slices.IndexFunc(sections, func(s section) bool { return s.anchor == anchor })
+	if first < 0 {
+		return 0
+	}
+	size := sections[first].size
+	for _, s := range sections[first+1:] {
+		if s.level <= sections[first].level {
+			break
 		}
+		size += s.size
 	}
 	return size
 }
 
 func TestMeasureContentCountsOneSection(t *testing.T) {
-	const page = "# A\n\n1\n\n## B\n\n22\n\n### C\n\n```\n# x\n```\n\n## Stub\n\n[It has moved](b.md)\n"
-	for anchor, want := range map[string]int{"": 12, "a": 12, "b": 11, "c": 9, "stub": 0, "x": 0, "missing": 0} {
+	const page = "# A\n\n1\n\n## B\n\n22\n\n### C\n\n```\n# x\n```\n\n## Stub\n\n[It has moved](b.md)\n\n## D\n\n4444\n"
+	for anchor, want := range map[string]int{"": 10, "a": 10, "b": 5, "c": 3, "stub": 0, "d": 4, "x": 0, "missing": 0} {
 		if got := measureContent(page, anchor); got != want {
 			t.Errorf("#%s: got %d, want %d", anchor, got, want)
 		}

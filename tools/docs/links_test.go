@@ -99,8 +99,8 @@ func compareLanguages(t *testing.T, en, zh *document) {
 			t.Errorf("got %d lines that begin with %q, want %d", got, start[1:], want)
 		}
 	}
-	if !slices.Equal(en.headingLevels, zh.headingLevels) {
-		t.Errorf("heading levels: English %v, Chinese %v", en.headingLevels, zh.headingLevels)
+	if !slices.Equal(en.headingLevels(), zh.headingLevels()) {
+		t.Errorf("heading levels: English %v, Chinese %v", en.headingLevels(), zh.headingLevels())
 	}
 	if len(en.codeBlocks) != len(zh.codeBlocks) {
 		t.Fatalf("code blocks: English %d, Chinese %d", len(en.codeBlocks), len(zh.codeBlocks))

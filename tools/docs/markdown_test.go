@@ -17,12 +17,19 @@ const repositoryRoot = "../.."
 
 // document is a parsed Markdown file.
 type document struct {
-	path          string // relative to the root, with slashes
-	links         []link
-	anchors       map[string]bool
-	headingLevels []int // levels of the headings, in the order of the document
-	codeBlocks    []codeBlock
-	text          string
+	path       string // relative to the root, with slashes
+	links      []link
+	anchors    map[string]bool
+	sections   []section // in the order of the document; the first one is the text before all headings
+	codeBlocks []codeBlock
+	text       string
+}
+
+// section is the text between a heading and the next one, at any level.
+type section struct {
+	anchor string
+	level  int
+	size   int // in bytes, without the heading, links, code fences and the spaces around lines
 }
 
 type link struct {
@@ -105,7 +112,7 @@ func (d *document) chinesePath() string {
 }
 
 func parseMarkdown(path, text string) *document {
-	d := &document{path: path, anchors: map[string]bool{}, text: text}
+	d := &document{path: path, anchors: map[string]bool{}, sections: []section{{}}, text: text}
 	used := map[string]int{}
 	var open string // the fence that ends the current block
 	scan := bufio.NewScanner(strings.NewReader(text))
@@ -125,6 +132,7 @@ func parseMarkdown(path, text string) *document {
 		}
 		if open != "" {
 			d.codeBlocks[len(d.codeBlocks)-1].text += line + "\n"
+			d.addContent(line)
 			continue
 		}
 		d.parseProseLine(n, line, used)
@@ -138,14 +146,16 @@ func (d *document) parseProseLine(n int, line string, used map[string]int) {
 		d.anchors[m[1]] = true
 	}
 	if m := headingPattern.FindStringSubmatch(line); m != nil {
-		d.headingLevels = append(d.headingLevels, len(m[1]))
-		s := headingAnchor(m[2])
-		if i := used[s]; i > 0 {
-			d.anchors[s+"-"+strconv.Itoa(i)] = true
-		} else {
-			d.anchors[s] = true
+		base := headingAnchor(m[2])
+		anchor := base
+		if i := used[base]; i > 0 {
+			anchor += "-" + strconv.Itoa(i)
 		}
-		used[s]++
+		used[base]++
+		d.anchors[anchor] = true
+		d.sections = append(d.sections, section{anchor: anchor, level: len(m[1])})
+	} else {
+		d.addContent(inlineLinkPattern.ReplaceAllString(line, ""))
 	}
 	line = codeSpanPattern.ReplaceAllString(line, "")
 	for _, m := range inlineLinkPattern.FindAllStringSubmatchIndex(line, -1) {
@@ -155,6 +165,19 @@ func (d *document) parseProseLine(n int, line string, used map[string]int) {
 	if m := referenceLinkPattern.FindStringSubmatch(line); m != nil {
 		d.links = append(d.links, link{lineNumber: n, target: m[1]})
 	}
+}
+
+// addContent counts a line in the size of the current section.
+func (d *document) addContent(line string) {
+	d.sections[len(d.sections)-1].size += len(strings.TrimSpace(line))
+}
+
+// headingLevels returns the levels of the headings, in the order of the document.
+func (d *document) headingLevels() (levels []int) {
+	for _, s := range d.sections[1:] {
+		levels = append(levels, s.level)
+	}
+	return levels
 }
 
 // headingAnchor returns the anchor of a heading in the format of code hosts: lower case, with hyphens for
