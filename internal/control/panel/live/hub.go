@@ -1,8 +1,8 @@
 package live
 
 import (
+	"crypto/rand"
 	"maps"
-	"math/rand/v2"
 	"strconv"
 	"strings"
 	"sync"
@@ -27,7 +27,7 @@ type Hub[K comparable] struct {
 
 // NewHub returns a hub without pages.
 func NewHub[K comparable]() *Hub[K] {
-	return &Hub[K]{instanceID: strconv.FormatUint(rand.Uint64(), 36), pages: map[K]*cachedPage{}}
+	return &Hub[K]{instanceID: rand.Text(), pages: map[K]*cachedPage{}}
 }
 
 // Render renders a page, and returns its fragments and their version.
