@@ -7,8 +7,8 @@ GOVULNCHECK ?= golang.org/x/vuln/cmd/govulncheck@v1.11.0
 ACTIONLINT ?= github.com/rhysd/actionlint/cmd/actionlint@v1.7.12
 GOTESTSUM ?= gotest.tools/gotestsum@v1.13.0
 
-# The last release: 0.9.0.
-RELEASED := 6ce85463
+# The last release: 0.10.0.
+RELEASED := c35ce385
 
 # Folders with a go.mod of their own, next to the module itself.
 MODULES := controller tools integration benchmarks benchmarks/parts benchmarks/lanes examples/frameworks deploy/kubernetes deploy/prometheus internal/test/journey/service
