@@ -62,7 +62,6 @@ type history struct {
 // process on that host may also handle.
 type delivery struct {
 	sent     Event
-	sender   instance
 	receiver instance // only for a broadcast
 }
 
@@ -138,7 +137,7 @@ func (h history) deliveries(k kind) (all []delivery) {
 			continue
 		}
 		isListed[e.Message] = true
-		d := delivery{sent: e, sender: h.instances[e.Process]}
+		d := delivery{sent: e}
 		if k.name != Broadcast {
 			all = append(all, d)
 			continue

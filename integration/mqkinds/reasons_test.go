@@ -1,9 +1,6 @@
 package mqkinds
 
-import (
-	"slices"
-	"time"
-)
+import "slices"
 
 // commonReasons apply to each row. docs/messages.md states each of them.
 var commonReasons = []reason{
@@ -17,22 +14,8 @@ var commonReasons = []reason{
 	}},
 }
 
-// lastReleaseReasons are the known faults of processes of version 0.9.0.
-var lastReleaseReasons = []reason{
-	// A new producer gets no replies until its second heartbeat, 31 s after its start.
-	{Reply, []flaw{lost}, func(_ history, d delivery) bool {
-		const secondHeartbeat = 31 * time.Second
-		return d.sender.isReleased && d.sent.Time.Sub(d.sender.started) < secondHeartbeat+waitMargin
-	}},
-	// The broker keeps asking a drained producer, also about the transactions of the other colour.
-	{Transaction, []flaw{delayed}, func(history, delivery) bool { return true }},
-	// A drained process pauses its broadcasts until it is stopped. A new process ignores the offsets of a paused one.
-	{Broadcast, []flaw{lost, delayed}, func(h history, d delivery) bool {
-		return !d.receiver.stopped.IsZero() && isAfterLastBroadcast(h, d)
-	}},
-	// A process does not remove the offsets of a paused one either. So the process after it repeats its broadcasts.
-	{Broadcast, []flaw{doubled}, func(_ history, d delivery) bool { return d.receiver.isReleased }},
-}
+// lastReleaseReasons are the known faults of processes of the last release. Version 0.10.0 has none.
+var lastReleaseReasons []reason
 
 func hasExtraAttempts(h history, d delivery) bool {
 	attempts := 0

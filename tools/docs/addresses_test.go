@@ -11,14 +11,15 @@ import (
 	"testing"
 )
 
-// releasedAddresses has the files and headings in docs that 0.9.0 names: in its messages, its panel, its alert rules,
-// its chart and its schemas. These link to the main branch, and users keep running them, so each address must stay.
+// releasedAddresses has the files and headings in docs that 0.9.0 and 0.10.0 name: in their messages, panel, alert
+// rules, chart and schemas. These link to the main branch, and users keep running them, so each address must stay.
 var releasedAddresses = []string{
 	"compatibility.md",
 	"compatibility.md#the-admin-api",
 	"configuration.md#several-registries",
 	"differences.md",
 	"emergency.md",
+	"health.md#code-that-gets-no-requests",
 	"health.md#how-long-the-gate-waits",
 	"health.md#links-to-traces",
 	"health.md#steps-as-long-as-the-evidence-needs",
@@ -33,6 +34,7 @@ var releasedAddresses = []string{
 	"metrics.md",
 	"opentelemetry.md",
 	"panel.md",
+	"preview.md",
 	"production.md#environments",
 	"production.md#references-without-a-provider",
 	"production.md#the-presence-port",
@@ -42,6 +44,7 @@ var releasedAddresses = []string{
 	"releases.md#a-ramp-that-begins-with-a-few-requests",
 	"response.md#the-cause-of-harm",
 	"response.md#the-steps-around-the-ramp",
+	"response.md#the-witness",
 	"schema/gray.json",
 	"schema/lane.json",
 	"schema/plan.json",
@@ -73,6 +76,7 @@ var releasedAddresses = []string{
 	"zh-CN/emergency.md",
 	"zh-CN/java.md",
 	"zh-CN/panel.md",
+	"zh-CN/preview.md",
 }
 
 // minContent is the least number of bytes, without links, that counts as content. A stub has fewer.

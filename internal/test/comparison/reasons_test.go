@@ -76,37 +76,6 @@ var (
 	}
 )
 
-// The reasons for differences from the last release.
-var (
-	stopsTogether = &reason{
-		situation: "SIGTERM while ten jobs or consumers are busy",
-		reference: released, allows: outcome{providerStop: exits, jobsAtStop: stopAtOnce, callAtStop: succeeds},
-	}
-	isUnreadyWithoutNacos = &reason{
-		situation: "a process that imports `rpc` needs Nacos, but has no address",
-		reference: released, allows: outcome{providerReadiness: neverReady, callerReadiness: neverReady},
-	}
-	searchesAfterWarmUp = &reason{
-		situation: "a provider refers to another namespace, and then warms up for more than 3 s",
-		reference: released, allows: outcome{providerRules: "nacos/public"},
-	}
-	runsLocally = &reason{
-		situation: "`BLUE_GREEN_LOCAL` is true",
-		reference: released, allows: outcome{
-			providerStart: runs, providerReadiness: ready, providerRules: nowhere, callerStart: runs, callerReadiness: ready, callerRules: nowhere,
-			firstCall: succeeds, callAtStop: fails,
-		},
-	}
-	findsRulesByEarlyClient = &reason{
-		situation: "all dubbo-go clients of a caller are older than `bluegreen.Start`, and no variable names Nacos",
-		reference: released, allows: outcome{callerRules: "nacos/public", callerReadiness: ready},
-	}
-	outlastsRefusal = &reason{
-		situation: "a process becomes ready in an outage, and Nacos returns without its users",
-		reference: released, allows: outcome{providerStart: runs, providerReadiness: ready},
-	}
-)
-
 // tools/docs checks that the Chinese page has as many rows.
 func TestManualListsEachReason(t *testing.T) {
 	page, err := os.ReadFile(filepath.Join(repositoryRoot, "docs/linking.md"))

@@ -56,8 +56,7 @@ var faultRows = []row{
 	{name: "Nacos is late by application", registry: byApplication, order: nacosLate, failsWithoutSDK: true, reasons: []*reason{outlastsOutage}},
 	{
 		name: "Nacos is late, and its users are later", protocol: netHTTP, order: usersLate, flags: []string{"-discovers"}, refers: " ",
-		env:     []string{nacosAddress, "BLUE_GREEN_NACOS_USERNAME=shop", "BLUE_GREEN_NACOS_PASSWORD=right"},
-		reasons: []*reason{outlastsRefusal},
+		env: []string{nacosAddress, "BLUE_GREEN_NACOS_USERNAME=shop", "BLUE_GREEN_NACOS_PASSWORD=right"},
 	},
 	{name: "Nacos is down at the stop", beforeStop: stopNacos, reasons: []*reason{failsToDeregister}},
 	{

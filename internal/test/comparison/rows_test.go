@@ -112,13 +112,12 @@ var settingRows = []row{
 var rulesRows = []row{
 	{
 		name: "only direct URLs", both: noRegistry, caller: directURL, flags: []string{shortDeadline},
-		registers: noRegistration, lacksRules: true, reasons: []*reason{needsNacosForItsColour, isUnreadyWithoutNacos},
+		registers: noRegistration, lacksRules: true, reasons: []*reason{needsNacosForItsColour},
 	},
 	{
 		name: "warm-up after a reference to another namespace", providerFlags: []string{"-refers=User", "-warm-up=6s"},
 		provider: otherRegistry("address: '<nacos>', namespace: live") + "provider: {registry-ids: [nacos]}\n" +
 			"consumer: {check: false, references: {User: {interface: shop.User, protocol: tri, registry-ids: [other]}}}",
-		reasons: []*reason{searchesAfterWarmUp},
 	},
 	{
 		name: "address N/A", registry: "address: N/A, " + onlyRegistry, caller: directURL, env: []string{noColour},
@@ -127,9 +126,9 @@ var rulesRows = []row{
 	{name: "direct URL next to a registry", caller: directURL, lacksRules: true},
 	{name: "no reference", caller: "consumer: null", refers: " ", lacksRules: true},
 	{name: "direct URL and an address of the rules", caller: directURL, flags: []string{shortDeadline}, env: []string{nacosAddress}},
-	{name: "local", env: []string{local, noColour}, lacksRules: true, reasons: []*reason{stopsLocalAtOnce, runsLocally}},
+	{name: "local", env: []string{local, noColour}, lacksRules: true, reasons: []*reason{stopsLocalAtOnce}},
 	{name: "local switched off", env: []string{"BLUE_GREEN_LOCAL=false"}},
-	{name: "client before Start", flags: []string{"-early"}, reasons: []*reason{findsRulesByEarlyClient}},
+	{name: "client before Start", flags: []string{"-early"}},
 	{name: "client before Start and an address of the rules", flags: []string{"-early"}, env: []string{nacosAddress}},
 	{name: "no channel", lacksChannel: true},
 	{name: "no channel by application", registry: byApplication, lacksChannel: true},
@@ -165,13 +164,10 @@ var otherProtocolRows = func() (rows []row) {
 			{name: "with dubbo-go linked and no Nacos", linksDubbo: true, registers: noRegistration, lacksRules: true},
 			{
 				name: "with dubbo-go linked and a lost address of Nacos", linksDubbo: true, flags: discovers, order: together, lacksRules: true,
-				cause: "BLUE_GREEN_NACOS_ADDR", reasons: []*reason{needsNacosSettings, isUnreadyWithoutNacos},
+				cause: "BLUE_GREEN_NACOS_ADDR", reasons: []*reason{needsNacosSettings},
 			},
-			{name: "with ten busy jobs at the stop", env: withNacos, flags: discovers, jobs: 10, reasons: []*reason{stopsTogether}},
-			{
-				name: "local", env: []string{local, noColour}, providerFlags: discovers, registers: noRegistration, lacksRules: true,
-				reasons: []*reason{runsLocally},
-			},
+			{name: "with ten busy jobs at the stop", env: withNacos, flags: discovers, jobs: 10},
+			{name: "local", env: []string{local, noColour}, providerFlags: discovers, registers: noRegistration, lacksRules: true},
 			{name: "through Nacos", env: withNacos, flags: discovers},
 			{name: "through Nacos without a channel", env: withNacos, flags: discovers, lacksChannel: true},
 			{name: "to a fixed address", env: withNacos, flags: []string{shortDeadline}, registers: noRegistration},

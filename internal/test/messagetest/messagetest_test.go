@@ -1,9 +1,12 @@
 package messagetest
 
 import (
+	"flag"
+	"fmt"
 	"go/ast"
 	"go/token"
 	"go/types"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -76,10 +79,15 @@ func splitCall(node ast.Node) (format string, args []ast.Expr) {
 	return "", nil
 }
 
+// releasedCodesFile has the codes of all released versions. Each line has a number of arguments, and codes.
+const releasedCodesFile = "testdata/released-codes.txt"
+
+var updateFlag = flag.Bool("update", false, "add the declared codes to "+releasedCodesFile)
+
 // Stored documents contain codes with their arguments, and each version translates those of the others. A text that
 // gets other arguments therefore needs another code, such as CODE.v2.
 func TestReleasedCodesKeepTheirArguments(t *testing.T) {
-	text, err := os.ReadFile("testdata/codes-0.9.0.txt") // each line has a number of arguments, and codes
+	text, err := os.ReadFile(releasedCodesFile)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -90,9 +98,28 @@ func TestReleasedCodesKeepTheirArguments(t *testing.T) {
 			released[code] = words[0]
 		}
 	}
+	added := map[string][]string{} // by the number of arguments
 	for _, f := range Declared(t) {
-		if want, isReleased := released[f.Code]; isReleased && strconv.Itoa(f.NumArgs()) != want {
-			t.Errorf("%s has %d arguments, but %s in 0.9.0", f.Code, f.NumArgs(), want)
+		got := strconv.Itoa(f.NumArgs())
+		if want, isReleased := released[f.Code]; !isReleased {
+			added[got] = append(added[got], f.Code)
+		} else if got != want {
+			t.Errorf("%s has %s arguments, but %s in a released version", f.Code, got, want)
 		}
 	}
+	if *updateFlag {
+		if err := os.WriteFile(releasedCodesFile, appendCodes(text, added), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+func appendCodes(text []byte, byArguments map[string][]string) []byte {
+	const codesPerLine = 6
+	for _, number := range slices.Sorted(maps.Keys(byArguments)) {
+		for codes := range slices.Chunk(byArguments[number], codesPerLine) {
+			text = fmt.Appendln(text, number, strings.Join(codes, " "))
+		}
+	}
+	return text
 }
