@@ -5,7 +5,7 @@ go 1.27.0
 require (
 	github.com/apache/rocketmq-client-go/v2 v2.1.2
 	github.com/bluegreen-go/bluegreen v0.0.0
-	github.com/fluxcd/cli-utils v1.5.0
+	github.com/fluxcd/cli-utils v1.5.1
 	github.com/fluxcd/pkg/apis/kustomize v1.25.0
 	github.com/fluxcd/pkg/runtime v0.125.0
 	github.com/fluxcd/pkg/ssa v0.88.0
@@ -129,7 +129,7 @@ require (
 	go.opentelemetry.io/otel/log v1.48.0 // indirect
 	go.opentelemetry.io/otel/metric v1.48.0 // indirect
 	go.opentelemetry.io/otel/trace v1.48.0 // indirect
-	go.uber.org/atomic v1.10.0 // indirect
+	go.uber.org/atomic v1.11.0 // indirect
 	go.uber.org/multierr v1.11.0 // indirect
 	go.uber.org/zap v1.28.0 // indirect
 	go.yaml.in/yaml/v2 v2.4.5 // indirect
