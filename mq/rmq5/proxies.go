@@ -74,7 +74,8 @@ func (p *proxyPool) dial(addresses []string, options ...grpc.DialOption) (*grpc.
 	// The proxy limits the size of messages. The default limit of gRPC is below that of proxies.
 	options = append(options, grpc.WithTransportCredentials(secure), grpc.WithKeepaliveParams(pings), grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(math.MaxInt32)))
 	if len(addresses) == 1 {
-		return grpc.NewClient("dns:///"+addresses[0], options...)
+		// A service config comes from a TXT record, and the resolver returns no address before that answer.
+		return grpc.NewClient("dns:///"+addresses[0], append(options, grpc.WithDisableServiceConfig())...)
 	}
 	var state resolver.State
 	for _, a := range addresses {

@@ -7,6 +7,8 @@ import (
 	v2 "github.com/apache/rocketmq-clients/golang/v5/protocol/v2"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/resolver"
+	"google.golang.org/grpc/resolver/manual"
 	"google.golang.org/grpc/status"
 
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
@@ -34,4 +36,18 @@ func TestSilentConnectionIsReplaced(t *testing.T) {
 		memnet.Current().Silence(l.Addr().String())
 		eventually.True(t, "an answer on a new connection", answers)
 	})
+}
+
+func TestNameOfAProxyIsResolvedWithoutATXTRecord(t *testing.T) {
+	dns, built := manual.NewBuilderWithScheme("dns"), make(chan resolver.BuildOptions, 1)
+	dns.BuildCallback = func(_ resolver.Target, _ resolver.ClientConn, opts resolver.BuildOptions) { built <- opts }
+	conn, err := new(proxyPool).dial([]string{"proxy.test:8081"}, grpc.WithResolvers(dns), grpc.WithNoProxy())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer conn.Close()
+	conn.Connect()
+	if !eventually.Received(t, "the resolver", built).DisableServiceConfig {
+		t.Error("got a resolver that looks for a service config, want one that looks only for addresses")
+	}
 }

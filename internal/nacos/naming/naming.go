@@ -16,6 +16,7 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
 	"github.com/nacos-group/nacos-sdk-go/v2/util"
 
+	_ "github.com/bluegreen-go/bluegreen/internal/nacos/nacosdns" // for all clients of Nacos in the process
 	"github.com/bluegreen-go/bluegreen/internal/nacos/refusal"
 )
 
