@@ -54,7 +54,8 @@ type Gate struct {
 	// hasLoggedRefusal is set from the first refusal of [Gate.Enter] until its next success.
 	hasLoggedRefusal atomic.Bool
 
-	deadline *runDeadline
+	deadline    *runDeadline
+	processRuns *stopphase.Runs
 
 	mu            sync.Mutex
 	activeRuns    int64
@@ -83,7 +84,10 @@ func NewGate(tracer *tracing.Tracer, name string, opts ...Option) *Gate {
 
 func newGate(tracer *tracing.Tracer, name string, laned bool) *Gate {
 	client := tracer.Client()
-	return &Gate{name: name, tracer: tracer, client: client, identity: client.Identity(), opensInLanes: laned, deadline: runDeadlineOf(client), history: &gateHistory{knownSince: time.Now()}}
+	return &Gate{
+		name: name, tracer: tracer, client: client, identity: client.Identity(), opensInLanes: laned,
+		deadline: runDeadlineOf(client), processRuns: stopphase.RunsOf(client), history: &gateHistory{knownSince: time.Now()},
+	}
 }
 
 // Enter requests permission to start work. The caller must call leave when the work is finished. If
@@ -110,7 +114,12 @@ func (g *Gate) Enter() (leave func(), err error) {
 func (g *Gate) enter() error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if err := g.closedReason(); err != nil {
+	err := g.closedReason()
+	if err == nil && !g.processRuns.Begin() { // the shutdown has reached the workers before this gate
+		g.isStopped = true
+		err = g.closedReason()
+	}
+	if err != nil {
 		g.refusedStarts++
 		g.history.addRefusal(time.Now())
 		return err
@@ -143,6 +152,7 @@ func (g *Gate) close() {
 func (g *Gate) leave() {
 	g.mu.Lock()
 	g.activeRuns--
+	g.processRuns.End()
 	g.history.extendRuns(time.Now())
 	last, closed := g.activeRuns == 0, g.closedReason() != nil
 	if last && g.idle != nil {

@@ -54,8 +54,8 @@ type shutdownHook struct {
 // that was registered last runs first. A function that is registered while Shutdown runs is still
 // called. After that, it is never called.
 //
-// The jobs, consumers and workers of the SDK take no more work from the start of Shutdown. Each of
-// them has finished before the functions run that follow it in this order.
+// The jobs and consumers of the SDK take no more work from the start of Shutdown. Workers continue
+// while a job runs. Each of them has finished before the functions run that follow it in this order.
 //
 // If other functions follow, the context passed to stop ends before that of Shutdown. stop should
 // return by then. Errors contain the name.

@@ -48,11 +48,11 @@ func (w *Worker) Do(ctx context.Context, handle func(context.Context) error) (er
 	if err := w.beginItem(); err != nil {
 		return fmt.Errorf("%s: the item was not started: %w", w.runner.group, err)
 	}
-	hasSucceeded := false
+	began, hasSucceeded := time.Now(), false
 	call := w.runner.progress.Begin(progress.Key{Operation: w.runner.operation.Name}, time.Time{}, false)
 	defer func() {
 		call.End(hasSucceeded)
-		w.endItem(hasSucceeded)
+		w.endItem(began, hasSucceeded)
 	}()
 	ctx, release := w.contextOfItem(ctx)
 	defer release()
@@ -81,11 +81,14 @@ func (w *Worker) beginItem() error {
 	return nil
 }
 
-func (w *Worker) endItem(hasSucceeded bool) {
-	r := w.runner
+func (w *Worker) endItem(began time.Time, hasSucceeded bool) {
+	r, took := w.runner, time.Since(began)
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	w.runningItems--
+	if took >= r.slowestItem || began.Sub(r.slowestItemAt) > slowestItemLifetime {
+		r.slowestItem, r.slowestItemAt = took, began.Add(took)
+	}
 	if w.hasReturned || hasSucceeded && !w.hasSucceeded {
 		r.changed.Notify()
 	}

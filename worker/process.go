@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/process/mode"
 	"github.com/bluegreen-go/bluegreen/internal/process/stopphase"
@@ -18,7 +19,7 @@ import (
 
 // process owns the goroutines of all workers of a client. They stop together, so each has the whole time limit.
 type process struct {
-	ctx        context.Context // ends when the shutdown reaches the workers
+	ctx        context.Context // ends when the shutdown ends the loops
 	cancel     context.CancelFunc
 	goroutines sync.WaitGroup
 
@@ -84,15 +85,23 @@ func (p *process) followMembers(r *runner, lists memberLists) {
 	}
 }
 
-// stop ends all loops and waits for them and their items. When ctx ends, it cancels the items and names their workers.
+// stop ends all loops after the jobs, and waits for the loops and their items. When ctx ends, it cancels the items and
+// names their workers.
 func (p *process) stop(ctx context.Context) (err error) {
 	p.mu.Lock()
-	p.cancel()
 	runners := p.runners
 	p.mu.Unlock()
+	var waits sync.WaitGroup
 	for _, r := range runners {
-		r.update(func() { r.isStopping = true })
+		waits.Go(func() {
+			r.awaitJobs(ctx)
+			r.update(func() { r.isStopping = true })
+		})
 	}
+	waits.Wait()
+	p.mu.Lock()
+	p.cancel()
+	p.mu.Unlock()
 	stopped := make(chan struct{})
 	go func() { p.goroutines.Wait(); close(stopped) }()
 	select {
@@ -109,6 +118,29 @@ func (p *process) stop(ctx context.Context) (err error) {
 		})
 	}
 	return err
+}
+
+// awaitJobs blocks while a job of the process runs, because the job may feed the worker. It returns in time for the
+// last items: they keep a quarter of the time until the deadline of ctx, and the duration of the slowest recent item.
+func (r *runner) awaitJobs(ctx context.Context) {
+	jobsEnded := stopphase.RunsOf(r.client).Close()
+	deadline, hasDeadline := ctx.Deadline()
+	end := deadline.Add(-time.Until(deadline) / 4)
+	for !hasDeadline || time.Until(end) > r.slowestItemDuration() {
+		select {
+		case <-jobsEnded:
+			return
+		case <-ctx.Done():
+			return
+		case <-time.After(transitionPollInterval):
+		}
+	}
+}
+
+func (r *runner) slowestItemDuration() time.Duration {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.slowestItem
 }
 
 // update changes the state of the runner and makes it reconcile.

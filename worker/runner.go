@@ -28,6 +28,8 @@ const (
 	hangLimit = 10 * time.Second
 	// transitionPollInterval is the time between two checks while a loop is about to start or to stop.
 	transitionPollInterval = 250 * time.Millisecond
+	// slowestItemLifetime is how long only a slower item replaces the slowest one. So an outage is forgotten.
+	slowestItemLifetime = time.Hour
 )
 
 var restartBackoff = backoff.Policy{First: time.Second, Max: 10 * time.Second, Jitter: true}
@@ -57,6 +59,8 @@ type runner struct {
 	restartAt         time.Time
 	lastFailure       string // of the loop, until an item succeeds
 	cut               cutwork.Cut
+	slowestItem       time.Duration // see slowestItemLifetime
+	slowestItemAt     time.Time     // when that item ended
 	isStopping        bool
 }
 

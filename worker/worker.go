@@ -32,6 +32,9 @@ type App interface {
 // failure, and loop is called again after a backoff. If loop is needed again and still runs 10 s after the end of its
 // ctx, a second call runs next to it.
 //
+// When the process stops, ctx ends after the running jobs of the process, which may feed the loop. It ends earlier if
+// the last items need the remaining time.
+//
 // A process in a lane runs no loop.
 func Add(app App, name string, loop func(ctx context.Context, w *Worker) error) error {
 	if err := checkArguments(name, loop != nil); err != nil {
@@ -43,7 +46,7 @@ func Add(app App, name string, loop func(ctx context.Context, w *Worker) error) 
 // Refresh calls refresh in every process that may get requests: at once, and then an interval after the end of each
 // call. After an error it retries within 10 s. It pauses while the colour is drained, and a colour that is opened gets
 // its first request only after a call has succeeded. The way back to the old code waits at most 10 s for that.
-// The calls end when the process begins to stop, so its last requests get the last result.
+// When the process stops, the calls end like the loop of [Add], so its last requests get the last result.
 //
 // Refresh does not wait for the first call, so load in main what the process needs to start. Its errors are those
 // of [Add].

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"log/slog"
 	"regexp"
 	"runtime"
 	"strings"
@@ -149,11 +148,9 @@ func TestHangingLoopDoesNotBlockTheWayBack(t *testing.T) {
 
 func TestShutdownFinishesItemsAndNamesTheRest(t *testing.T) {
 	withService(t, func(t *testing.T, s *testService) {
-		client, err := sdk.NewClient(sdk.Identity{Service: "order"}, s.source, sdk.WithLastGoodFile(""), sdk.WithLogger(slog.New(slog.DiscardHandler)))
-		must(t, err)
-		results := make(chan error, 2)
+		app, results := s.startUnmanaged(), make(chan error, 2)
 		for name, takes := range map[string]time.Duration{"quick": 10 * time.Second, "slow": time.Hour} {
-			must(t, Add(testApp{&s.lists, client}, name, func(ctx context.Context, w *Worker) error {
+			must(t, Add(app, name, func(ctx context.Context, w *Worker) error {
 				results <- w.Do(ctx, func(ctx context.Context) error { pause.For(ctx, takes); return nil })
 				return nil
 			}))
@@ -161,7 +158,7 @@ func TestShutdownFinishesItemsAndNamesTheRest(t *testing.T) {
 		synctest.Wait()
 		ctx, cancel := context.WithTimeout(t.Context(), 25*time.Second)
 		defer cancel()
-		if err := client.Shutdown(ctx); !regexp.MustCompile(`^workers: worker:slow has not stopped \(running items: 1\).*$`).MatchString(fmt.Sprint(err)) {
+		if err := app.Shutdown(ctx); !regexp.MustCompile(`^workers: worker:slow has not stopped \(running items: 1\).*$`).MatchString(fmt.Sprint(err)) {
 			t.Errorf("got %v, want the slow worker", err)
 		}
 		if quick, slow := <-results, <-results; quick != nil || slow == nil {

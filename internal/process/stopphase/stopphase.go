@@ -4,8 +4,9 @@ package stopphase
 
 import "time"
 
-// The hooks of these phases all begin with the shutdown, so that no part takes work while another one finishes. The
-// shutdown waits for each of them at its place among the hooks of sdk.StopJobs or sdk.StopMessages.
+// The hooks of these phases all begin with the shutdown, so that no part takes work while another one finishes. Only
+// workers first wait for the [Runs] of jobs, which may feed them. The shutdown waits for each hook at its place among
+// the hooks of sdk.StopJobs or sdk.StopMessages.
 const (
 	Jobs     = -5 // close job gates, and finish the runs
 	Messages = -4 // leave consumer groups, stop workers, and finish their handlers
