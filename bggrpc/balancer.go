@@ -73,6 +73,7 @@ func (c *balancerConn) UpdateState(state balancer.State) {
 	}
 	r := resolved.resolver
 	p := newPicker(r.process, r.name, resolved.instances, endpointsharding.ChildStatesFromPicker(state.Picker))
+	p.search = r.subscription.describeSearch()
 	c.ClientConn.UpdateState(balancer.State{ConnectivityState: state.ConnectivityState, Picker: p})
 	r.picker.Store(p)
 	r.process.client.Recheck()

@@ -124,9 +124,10 @@ func TestUnhealthyColorCountsAsHavingNoInstances(t *testing.T) {
 func TestCallsWithoutAnInstanceFail(t *testing.T) {
 	c := newCluster(t)
 	for target, want := range map[string]string{
-		stockTarget:                  "Nacos lists no instance of service stock.grpc",
-		"nacos://127.0.0.1:1/stock":  "want nacos:///RECORD",
-		stockTarget + "?group=other": "Nacos lists no instance of service stock.grpc",
+		stockTarget:                      `Nacos lists no instance of service stock.grpc in namespace "public" and group "DEFAULT_GROUP"`,
+		"nacos://127.0.0.1:1/stock":      "want nacos:///RECORD",
+		stockTarget + "?group=other":     `Nacos lists no instance of service stock.grpc in namespace "public" and group "other"`,
+		stockTarget + "?namespace=other": `Nacos lists no instance of service stock.grpc in namespace "other" and group "DEFAULT_GROUP"`,
 	} {
 		_, err := c.dial(target).UnaryCall(t.Context(), &pb.SimpleRequest{})
 		if status.Code(err) != codes.Unavailable || !strings.Contains(err.Error(), want) {

@@ -33,6 +33,7 @@ func classOfEndpoint(e *endpoint) view.Class { return e.class }
 type picker struct {
 	process              *process
 	recordName           string
+	search               string // see directory.Directory.DescribeSearch
 	liveEndpoints        *view.View[*endpoint]
 	services             []string            // of the live instances
 	readyColorsByService map[string]sdk.Live // by service: the colours that have a ready connection outside of lanes
@@ -117,7 +118,7 @@ func (p *picker) pickWithoutInstance(info balancer.PickInfo) (balancer.PickResul
 	case len(p.liveEndpoints.All()) > 0:
 		return balancer.PickResult{}, fmt.Errorf("bluegreen: service %s runs only in lanes that do not serve this request; start the service outside the lanes", p.recordName)
 	}
-	return balancer.PickResult{}, fmt.Errorf("bluegreen: Nacos lists no instance of service %s; check that the service is running and registers in this namespace and group", p.recordName)
+	return balancer.PickResult{}, fmt.Errorf("bluegreen: Nacos lists no instance of service %s%s", p.recordName, p.search)
 }
 
 // instancesForMethod returns the live instances without those of a colour that lacks the interface of a method.

@@ -59,6 +59,8 @@ func instancesOf(record string, list []model.Instance) []*instance {
 // recordSubscription is a subscription that all connections to one record share. It lasts as long as the process,
 // because nacos-sdk-go would answer a second subscription with the last list of the first one.
 type recordSubscription struct {
+	describeSearch func() string
+
 	mu              sync.Mutex // held while the resolvers are updated
 	resolvers       []*nacosResolver
 	hasInstanceList bool
@@ -74,7 +76,7 @@ func (p *process) subscribe(name directory.Location) *recordSubscription {
 	if rec := p.subscriptions[name]; rec != nil {
 		return rec
 	}
-	rec := &recordSubscription{}
+	rec := &recordSubscription{describeSearch: func() string { return records.DescribeSearch(name) }}
 	p.subscriptions[name] = rec
 	done := records.ExpectSubscription()
 	go func() {

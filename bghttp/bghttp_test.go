@@ -77,6 +77,20 @@ func TestOtherHostsGetNoDecisions(t *testing.T) {
 	}
 }
 
+func TestErrorWithoutAnInstanceNamesTheNamespace(t *testing.T) {
+	t.Setenv("BLUE_GREEN_REGISTRY_NAMESPACE", "services")
+	app := startApp(t, devstack.RunT(t).Addr(), "gateway")
+	client := &http.Client{Transport: bghttp.Transport(app, nil, "stock", "order?namespace=shop&group=web")}
+	for url, want := range map[string]string{
+		"http://stock/": `service stock: no instance in namespace "services" and group "DEFAULT_GROUP"`,
+		"http://order/": `service order: no instance in namespace "shop" and group "web"`,
+	} {
+		if got := get(t.Context(), client, url); !strings.Contains(got, want) {
+			t.Errorf("%s: got %s, want %s", url, got, want)
+		}
+	}
+}
+
 func TestAddressInUseStopsTheProcess(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

@@ -2,6 +2,7 @@ package bghttp
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"slices"
@@ -73,10 +74,12 @@ type transport struct {
 
 	ready              chan struct{} // closed when the fields below are set
 	transportByService map[string]http.RoundTripper
+	searchByService    map[string]string // see [directory.Directory.DescribeSearch]
 	err                error
 }
 
 func (t *transport) watch(app App, records *directory.Directory, services []string) error {
+	t.searchByService = map[string]string{}
 	for _, service := range services {
 		name, query, _ := strings.Cut(service, "?")
 		at, err := directory.ParseLocation(name, query)
@@ -88,6 +91,7 @@ func (t *transport) watch(app App, records *directory.Directory, services []stri
 			return err
 		}
 		t.transportByService[name] = s.Transport(t.base)
+		t.searchByService[name] = records.DescribeSearch(at)
 	}
 	return nil
 }
@@ -106,7 +110,11 @@ func (t *transport) RoundTrip(r *http.Request) (*http.Response, error) {
 		}
 		return nil, fmt.Errorf("bluegreen: service %s: %w", r.URL.Hostname(), err)
 	}
-	return t.transportByService[r.URL.Hostname()].RoundTrip(r)
+	response, err := t.transportByService[r.URL.Hostname()].RoundTrip(r)
+	if errors.Is(err, pick.ErrNoInstance) {
+		err = fmt.Errorf("%w%s", err, t.searchByService[r.URL.Hostname()])
+	}
+	return response, err
 }
 
 // SelectsInstance reports whether the transport finds the instances of a host in Nacos.

@@ -3,6 +3,7 @@ package directory
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"sync"
 
@@ -47,6 +48,18 @@ func (d *Directory) Subscribe(at Location, deliver func([]model.Instance)) error
 			"namespace", standard.Namespace, "service", standard.Name, "error", err)
 	}
 	return nil
+}
+
+// DescribeSearch returns the end of an error about a record without instances: where [Directory.Subscribe] looks for
+// them, and what to do. It returns "" until the address of Nacos is known.
+func (d *Directory) DescribeSearch(at Location) string {
+	select {
+	case <-d.configured:
+		at = at.withSettings(d.config.Namespace)
+		return fmt.Sprintf(" in namespace %q and group %q; start the service there, or add ?group=GROUP&namespace=ID to its name if it registers elsewhere", at.Namespace, at.Group)
+	default:
+		return ""
+	}
 }
 
 // mergeInstances adds the instances that the SDK has registered only in the default location. Other
