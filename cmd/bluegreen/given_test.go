@@ -138,6 +138,23 @@ func TestPipelinesRollBackOnAFreshHost(t *testing.T) {
 	}
 }
 
+func TestRollbackNextToATemplateNeedsItsVariables(t *testing.T) {
+	filled := strings.Replace(scriptedPlan, "./deploy.sh", "./deploy.sh live", 1)
+	template := strings.NewReplacer(" live", " $STAGE", "channel: checkout", "channel: ${CHANNEL}").Replace(filled)
+	withCLI(t, func(t *testing.T, d *testCLI) {
+		onFreshHost(t, map[string]string{"deploy.sh": deployScript, "release.yaml": filled})
+		d.applyUntilAcceptance(true)
+
+		onFreshHost(t, map[string]string{"deploy.sh": deployScript, "plan.tmpl": template})
+		t.Setenv("CHANNEL", "checkout")
+		t.Setenv("STAGE", "")
+		d.expectExecution("rollback checkout", nil, exit.Refused,
+			`"plan.tmpl" has it, but the stored plan has another text in place of $STAGE: that variable is empty or not set here`, "set the variables of the template")
+		t.Setenv("STAGE", "live")
+		d.expectExecution("rollback checkout", nil, exit.OK, "rolled back")
+	})
+}
+
 // Version 0.9.0 has stored plans with credentials, and its hosts remember no commands.
 func TestStoredPlanWithACredentialRollsBackOnAFreshHost(t *testing.T) {
 	withCLI(t, func(t *testing.T, d *testCLI) {

@@ -61,7 +61,7 @@ func (s *Set) remember(c Command) error {
 
 // AddFile adds the commands of a plan or a template, for as long as the set lives.
 func (s *Set) AddFile(text string) error {
-	t, isPlan := parseTemplate(text)
+	t, isPlan := parseTemplate("the plan file", text)
 	if !isPlan {
 		return errors.New("the file is neither a plan nor the template of one")
 	}

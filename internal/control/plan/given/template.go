@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
@@ -22,17 +23,15 @@ import (
 
 // template has the commands of a plan file, which may contain placeholders. In its texts, a marker stands for each.
 type template struct {
-	commands []Command
-	restore  *strings.Replacer // replaces each marker by its placeholder
-	toRegexp *strings.Replacer // replaces each marker by the pattern of what it stands for
+	name         string // names the file for people
+	commands     []Command
+	placeholders map[string]placeholder // by marker
 }
 
-// placeholderPattern matches the placeholders of sed, envsubst and template engines.
-var placeholderPattern = regexp.MustCompile(`@\w+@|__[A-Z][A-Z\d_]*?__|\$?\{\{[^{}\n]*\}\}|\$\{\w+\}|\$[A-Za-z_]\w*`)
+// markerFormat makes a marker, which YAML reads as a plain word. markerPattern matches it.
+const markerFormat = "bgplaceholder%dx"
 
-// versionPattern matches what may replace the placeholder of a release name or a version. A shell reads it as one word,
-// and a program cannot take it for a flag.
-const versionPattern = `[A-Za-z0-9][A-Za-z0-9._+-]{0,127}`
+var markerPattern = regexp.MustCompile(`bgplaceholder\d+x`)
 
 // planParts has the fields of a plan or a stage from which its commands follow. The others may be invalid in a template.
 type planParts struct {
@@ -52,13 +51,12 @@ type deployParts struct {
 	Versions map[string]string `yaml:"versions"`
 }
 
-// parseTemplate reads a plan or a template. A placeholder of the release's name or of a version stands for any plain
-// version, also in a command. Any other one stands for itself, because it may be a variable of the shell.
-func parseTemplate(content string) (t template, isPlan bool) {
-	markers := map[string]string{} // by placeholder; YAML reads a marker as a plain word
-	content = placeholderPattern.ReplaceAllStringFunc(content, func(placeholder string) string {
-		markers[placeholder] = cmp.Or(markers[placeholder], fmt.Sprintf("bgplaceholder%dx", len(markers)))
-		return markers[placeholder]
+// parseTemplate reads a plan or a template. [placeholder.pattern] says what each placeholder stands for.
+func parseTemplate(name, content string) (t template, isPlan bool) {
+	markers := map[string]string{} // by placeholder
+	content = placeholderPattern.ReplaceAllStringFunc(content, func(written string) string {
+		markers[written] = cmp.Or(markers[written], fmt.Sprintf(markerFormat, len(markers)))
+		return markers[written]
 	})
 	var whole planParts
 	err := yaml.Unmarshal([]byte(content), &whole)
@@ -74,15 +72,10 @@ func parseTemplate(content string) (t template, isPlan bool) {
 		t.commands = append(t.commands, Of(p)...)
 		versions = slices.AppendSeq(append(versions, p.Deploy.Version), maps.Values(p.Deploy.Versions))
 	}
-	var placeholders, patterns []string
-	for placeholder, marker := range markers {
-		pattern := regexp.QuoteMeta(placeholder)
-		if strings.Contains(strings.Join(versions, " "), marker) {
-			pattern = "(?:" + pattern + "|" + versionPattern + ")"
-		}
-		placeholders, patterns = append(placeholders, marker, placeholder), append(patterns, marker, pattern)
+	t.name, t.placeholders = name, map[string]placeholder{}
+	for written, marker := range markers {
+		t.placeholders[marker] = placeholder{text: written, isVersion: strings.Contains(strings.Join(versions, " "), marker)}
 	}
-	t.restore, t.toRegexp = strings.NewReplacer(placeholders...), strings.NewReplacer(patterns...)
 	return t, true
 }
 
@@ -103,14 +96,25 @@ func (p planParts) planOf(stage planParts) *plan.Plan {
 
 func (t template) has(c Command) bool {
 	return slices.ContainsFunc(t.commands, func(own Command) bool {
-		return own.Channel == c.Channel && own.Purpose == c.Purpose && t.restore.Replace(own.variables) == c.variables &&
-			t.matches(own.line, c.line) && t.matches(own.url, c.url)
+		return own.Purpose == c.Purpose && t.matches(own.Channel, c.Channel, false) && t.matches(own.variables, c.variables, false) &&
+			t.matches(own.line, c.line, true) && t.matches(own.url, c.url, true)
 	})
 }
 
-func (t template) matches(own, stored string) bool {
-	isMatch, _ := regexp.MatchString("^"+t.toRegexp.Replace(regexp.QuoteMeta(own))+"$", stored) // an invalid text matches nothing
+func (t template) matches(own, stored string, isInCommand bool) bool {
+	pattern := t.toPattern(own, func(p placeholder) string { return p.pattern(isInCommand) })
+	isMatch, _ := regexp.MatchString(pattern, stored) // an invalid text matches nothing
 	return isMatch
+}
+
+// toPattern returns a regular expression for a whole text of the template. It calls patternOf for each marker, in order.
+func (t template) toPattern(own string, patternOf func(placeholder) string) string {
+	return "^" + markerPattern.ReplaceAllStringFunc(regexp.QuoteMeta(own), func(marker string) string {
+		if p, isMarker := t.placeholders[marker]; isMarker {
+			return patternOf(p)
+		}
+		return marker
+	}) + "$"
 }
 
 // readTemplates returns the plans and templates in a directory. It ignores a directory that all users share, such as /tmp.
@@ -126,7 +130,7 @@ func readTemplates(dir string) (all []template) {
 			continue
 		}
 		if content, err := text.ReadFile(name, fields.MaxSize); err == nil && strings.Contains(content, sdk.APIVersion) {
-			if t, isPlan := parseTemplate(content); isPlan {
+			if t, isPlan := parseTemplate(strconv.Quote(name), content); isPlan {
 				all = append(all, t)
 			}
 		}

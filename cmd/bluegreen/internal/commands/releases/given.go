@@ -58,14 +58,23 @@ func (r *runner) missingCommands(rec *record.Record, isWayBack bool) []given.Com
 	}))
 }
 
-// howToGive is the remedy for a missing command.
-const howToGive = "run this command next to the plan file, or add --plan FILE; if you trust the stored text, add --accept-commands"
+// howToGive returns the remedy for missing commands.
+func (r *runner) howToGive(missing []given.Command) string {
+	const accept = "; if you trust the stored text, add --accept-commands"
+	if slices.ContainsFunc(missing, func(c given.Command) bool { return r.client.Commands.Compare(c).IsInPlaceholders }) {
+		return "set the variables of the template as they were in the release, or fill in the template and add --plan FILE" + accept
+	}
+	return "run this command next to the plan file, or add --plan FILE" + accept
+}
 
-// showMissing prints the commands that an operator must judge.
+// showMissing prints the commands that an operator must judge, and how the files of this host differ from them.
 func (r *runner) showMissing(missing []given.Command) {
 	var lines strings.Builder
 	for _, c := range missing {
 		fmt.Fprintf(&lines, "  %s\n", c)
+		if difference := r.client.Commands.Compare(c); difference.Text != "" {
+			fmt.Fprintf(&lines, "    %s\n", difference.Text)
+		}
 	}
 	r.client.Out.Logf("the stored plan has commands that this host was not given:\n%s", lines.String())
 }
@@ -90,7 +99,7 @@ func (r *runner) offerWhileRunning(ctx context.Context, releases *release.Runner
 	offer := func() {
 		defer close(done)
 		if len(missing) > 0 && !r.offer(ctx, missing) && ctx.Err() == nil {
-			r.client.Out.Logf("this runner executes none of them; %s\n", howToGive)
+			r.client.Out.Logf("this runner executes none of them; %s\n", r.howToGive(missing))
 		}
 	}
 	if len(missing) > 0 && !r.acceptsCommands && r.client.Terminal != nil {

@@ -187,7 +187,7 @@ func (r *rollback) offerDeployment(ctx context.Context, rec *record.Record, p *r
 		if r.showMissing(missing); r.acceptsCommands {
 			return nil
 		}
-		return r.newDeploymentError(p, howToGive)
+		return r.newDeploymentError(p, r.howToGive(missing))
 	}
 	if !r.acceptsCommands { // users must not wait for an answer
 		if err := r.abortIfPossible(ctx, p); err != nil {
@@ -196,7 +196,7 @@ func (r *rollback) offerDeployment(ctx context.Context, rec *record.Record, p *r
 	}
 	r.client.Activity.Set("waiting for an answer", 0)
 	if !r.offer(ctx, missing) {
-		return r.newDeploymentError(p, howToGive)
+		return r.newDeploymentError(p, r.howToGive(missing))
 	}
 	r.release, r.isConditional = rec.Release(), false // this is decided, and another release may begin during the question
 	return r.execute(ctx)
