@@ -28,6 +28,27 @@ func TestCheckCredentialsNamesTheFieldAndItsVariableForm(t *testing.T) {
 	}
 }
 
+func TestCheckCredentialsKnowsTheServicesOfThePlan(t *testing.T) {
+	const gate = "\ngates: [{command: ./smoke.sh order=2.4.1 auth-token=2.4.1}]"
+	for fields, isService := range map[string]bool{
+		"deploy: {versions: {auth-token: 2.4.1}}":                      true,
+		"deploy: {services: [auth-token]}":                             true,
+		"add: [auth-token]":                                            true,
+		"remove: [auth-token]":                                         true,
+		"replicas: {auth-token/blue: 2}":                               true,
+		"stages: [{name: a, deploy: {versions: {auth-token: 2.4.1}}}]": true,
+		"deploy: {versions: {order: auth-token}}":                      false,
+		"note: auth-token":                                             false,
+	} {
+		if err := CheckCredentials(fields + gate); (err == nil) != isService {
+			t.Errorf("%s: got %v, want no credential: %v", fields, err, isService)
+		}
+	}
+	if err := CheckCredentials(gate, "order", "auth-token"); err != nil {
+		t.Errorf("got %v for a service of the channel", err)
+	}
+}
+
 func TestURLReadsVariablesOutsideOfItsHost(t *testing.T) {
 	const u URL = "https://ci:$(A)@$(HOST)/hook/$(A)?token=$(A)&$filter=$(B)"
 	got, err := u.Expand(func(name string) string { return map[string]string{"A": "a/b +@&", "B": "$(A)", "HOST": "h"}[name] })

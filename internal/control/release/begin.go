@@ -147,7 +147,7 @@ func (r *Runner) prepareRelease(ctx context.Context, b *pendingRelease) error {
 		return err
 	}
 	rec.Facts.IsRevert = r.beginsRevert || rec.Reverts(last, ch)
-	if err := r.refuseCredentials(rec); err != nil {
+	if err := r.refuseCredentials(rec, ch.Services); err != nil {
 		return err
 	}
 	if err := r.refuseRejectedVersions(ctx, rec); err != nil {

@@ -22,8 +22,8 @@ func (r *Runner) asUrgent() *Runner {
 
 // refuseCredentials returns an error that wraps [record.ErrIllegal] if the plan of a new release contains a credential. It only
 // warns if the release is a way out of trouble, or if an earlier stage has stored the same text.
-func (r *Runner) refuseCredentials(rec *record.Record) error {
-	err := plan.CheckCredentials(rec.Plan)
+func (r *Runner) refuseCredentials(rec *record.Record, services []string) error {
+	err := plan.CheckCredentials(rec.Plan, services...)
 	switch {
 	case err == nil:
 	case r.isUrgent, rec.Facts.IsRevert, followsAnotherStage(rec):

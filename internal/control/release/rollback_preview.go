@@ -80,7 +80,7 @@ func (r *Runner) PreviewRollback(ctx context.Context, channel string) (*Rollback
 	p := &RollbackPreview{Aborts: rec.State.Status == record.Aborting}
 	p.warn(doubts...)
 	p.warn(describeLosses(rec, ch, reports)...)
-	if err := plan.CheckCredentials(rec.Plan); err != nil {
+	if err := plan.CheckCredentials(rec.Plan, ch.Services...); err != nil {
 		p.warn(message.OfError(err))
 	}
 	whyNoAbort, awaited, _ := rec.RollbackChoice()

@@ -8,13 +8,14 @@ import (
 
 // HasCredential reports whether a command line or an address contains a credential. It is stricter than [Hide], because
 // a false alarm refuses a plan: a reference to a variable or a file is no credential, and neither is the name of a secret.
-func HasCredential(text string) bool {
-	text = withoutEscapeCodes(text)
-	return len(findCredentials(text)) > 0
+// The same holds for [harmlessForms], and for a value that is assigned to one of the services, such as auth-token=2.4.1.
+func HasCredential(text string, services ...string) bool {
+	return len(findCredentials(withoutHarmlessForms(withoutEscapeCodes(text), services))) > 0
 }
 
-// HideCredentials removes the credentials of [HasCredential] from a command line that a person must judge. It keeps
-// each value that the shell could read as more than one plain word, and keeps control characters.
+// HideCredentials removes the credentials of [HasCredential] from a command line that a person must judge, and also
+// the values after [harmlessForms]. It keeps each value that the shell could read as more than one plain word, and keeps
+// control characters.
 func HideCredentials(text string) string {
 	if withoutEscapeCodes(text) != text {
 		return text

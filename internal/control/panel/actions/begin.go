@@ -114,7 +114,7 @@ func (h *BeginHandler) addPreview(r *http.Request, b *beginForm, last *record.Re
 		err = textOtherChannel.NewError(next.Channel, b.Channel)
 	}
 	if err == nil && b.Aborted == nil && !repeatsPlan(text, next, last) { // the runner decides about a fix, and about a repeated plan, which may be a revert
-		err = plan.CheckCredentials(text)
+		err = plan.CheckCredentials(text, b.Services...)
 	}
 	if err != nil {
 		b.Error = err

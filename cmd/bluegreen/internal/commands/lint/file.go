@@ -209,7 +209,7 @@ func lintPlan(name, content string) ([]store.Finding, error) {
 	if err != nil {
 		return nil, err
 	}
-	found, _ := lintWithParser(plan.CheckCredentials)(name, content)
+	found, _ := lintWithParser(func(text string) error { return plan.CheckCredentials(text) })(name, content)
 	for _, s := range stages {
 		where := name
 		if s.Stage != "" {
