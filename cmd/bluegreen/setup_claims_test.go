@@ -123,16 +123,16 @@ func jobWithSchedule(schedule string) string {
 	return `{"jobs": {"bill": "1 items, ` + schedule + ` Z/Z"}}`
 }
 
-func TestReleaseRefusesOnlyAnAddedQuartzSchedule(t *testing.T) {
+func TestReleaseOnlyWarnsOfAQuartzSchedule(t *testing.T) {
 	file := planWith(t, "")
 	for name, c := range map[string]struct {
 		oldCode, newCode string
-		isRefused        bool
+		warns            bool
 	}{
 		"added":                 {"0 0 11 ? * THU", "0 0 11 ? * 5", true},
 		"another day":           {"0 0 11 ? * 4", "0 0 11 ? * 5", true},
-		"the same day":          {"0 0 11 ? * 5", "0 0 12 ? * 5", false},
-		"corrected":             {"0 0 11 ? * 5", "0 0 11 ? * THU", false},
+		"the same day":          {"0 0 11 ? * 5", "0 0 12 ? * 5", true},
+		"corrected":             {"0 0 11 ? * 4", "0 0 11 ? * THU", false},
 		"the syntax of crontab": {"0 11 * * 4", "0 11 * * 5", false},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -142,9 +142,10 @@ func TestReleaseRefusesOnlyAnAddedQuartzSchedule(t *testing.T) {
 					r.Sections = map[string][]json.RawMessage{inventory.Section: {json.RawMessage(jobWithSchedule(schedule))}}
 					r.Caps = append(slices.Clip(r.Caps), inventory.Section)
 				})
-				isCompleted := f.completeRelease(f.startApply(file))
-				if why := f.release().State.Why; isCompleted == c.isRefused || c.isRefused && !strings.Contains(why, "5 means FRI here, but THU in Quartz") {
-					t.Errorf("completed: %t (%s), want a refusal: %t", isCompleted, why, c.isRefused)
+				a := f.startApply(file)
+				isCompleted := f.completeRelease(a)
+				if warns := strings.Contains(a.output.String(), "5 means FRI here, but THU in Quartz"); !isCompleted || warns != c.warns {
+					t.Errorf("got completed %t and a warning %t, want a completed release and a warning %t", isCompleted, warns, c.warns)
 				}
 			})
 		})

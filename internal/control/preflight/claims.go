@@ -204,7 +204,7 @@ func mayLackProvider(r *sdk.Report, reference inventory.Reference) bool {
 	return in.IsCut || slices.Contains(in.References, reference.Name)
 }
 
-// findQuartzSchedules refuses only a schedule that the deployed colour adds. One that already runs may be intended.
+// findQuartzSchedules finds the days of the week that may have been copied from Quartz. Such a day may also be intended.
 func findQuartzSchedules(s *Snapshot) (all []Finding) {
 	for i := range s.Reports {
 		id, jobs := s.Reports[i].Identity, difference.ReadInventory(&s.Reports[i]).Jobs
@@ -212,7 +212,6 @@ func findQuartzSchedules(s *Snapshot) (all []Finding) {
 			if days := quartzDays(jobs[name]); days != (quartz.Days{}) && s.concerns(id.Service) {
 				all = appendNew(all, Finding{
 					Subject: id.Service, Text: textQuartzSchedule.New(name, days.Written, days.Here, days.InQuartz), Remedy: remedyNameDays.New(),
-					IsWaived: !isAddedByDeployment(s, id, name, days),
 				})
 			}
 		}
@@ -224,14 +223,4 @@ func findQuartzSchedules(s *Snapshot) (all []Finding) {
 func quartzDays(definition string) quartz.Days {
 	_, schedule, _ := strings.Cut(definition, " items, ")
 	return quartz.AmbiguousDays(schedule)
-}
-
-// isAddedByDeployment reports whether a process is of the deployed colour, and the other colour lacks these days of its job.
-func isAddedByDeployment(s *Snapshot, id sdk.Identity, job string, days quartz.Days) bool {
-	isDeployed := id.Color != sdk.Neutral && slices.ContainsFunc(s.Channels, func(c *Channel) bool {
-		return c.NewColor == id.Color && c.Release.Stable != id.Color && c.Has(id.Service)
-	})
-	return isDeployed && !slices.ContainsFunc(s.Reports, func(r sdk.Report) bool {
-		return r.Identity.Service == id.Service && r.Identity.Color == id.Color.Other() && quartzDays(difference.ReadInventory(&r).Jobs[job]) == days
-	})
 }

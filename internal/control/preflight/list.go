@@ -239,9 +239,9 @@ var claimChecks = []Check{{
 	Fault: "Processes of one service and version run different programs.", Remedy: "Check that the deployment has replaced the program on each host.",
 	WhyNot: "Two builds of the same source may differ, so it stops no step. Only the end of a release has both colours with the new version.",
 }, {
-	Code: "quartz-schedule", Find: findQuartzSchedules, Effects: Effects{Lint: Warn, Open: Refuse}, WaivedBy: Forced | Urgent,
-	Fault: "Quartz and XXL-JOB would run the schedule of a job on other days. A release refuses new code that adds such a schedule.", Remedy: "Write the days of the week by name, such as `THU`.",
-	WhyNot: "Only the processes of the new code show which schedules it adds. A schedule that the old code has too gets a warning.",
+	Code: "quartz-schedule", Find: findQuartzSchedules, Effects: Effects{Lint: Warn, Open: Warn},
+	Fault: "Quartz and XXL-JOB would run the schedule of a job on other days.", Remedy: "Write the days of the week by name, such as `THU`.",
+	WhyNot: "Only the processes of the new code show its schedules. The day may be intended, so it stops no step.",
 }}
 
 const needsNewCode = "It needs the processes of the new code, all started. The old code gets its traffic back in any case."
