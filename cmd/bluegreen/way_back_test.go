@@ -77,6 +77,41 @@ func TestAllowNeutralBarsNoProcess(t *testing.T) {
 	}
 }
 
+func TestLaterRunnerKeepsAllowNeutral(t *testing.T) {
+	file := planWith(t, "")
+	for name, flags := range map[string][]string{"from the start": {"--allow-neutral"}, "after the refusal": nil} {
+		t.Run(name, func(t *testing.T) {
+			withFleet(t, func(t *testing.T, f *testFleet) {
+				a := f.startApply(file, flags...)
+				f.Upgrade(sdk.Blue, "v2")
+				f.start("order", sdk.Neutral, "v2")
+				if flags == nil {
+					f.run("promote checkout")
+					f.awaitOperator(a)
+					f.run("retry checkout")
+					a = f.startApply(file, "--allow-neutral") // it continues up to the deployment of green
+				}
+				a.end()
+				ended := f.runInBackground("run checkout --fail-fast")
+				if flags != nil {
+					f.mustRun("promote checkout")
+				}
+				isWaiting := f.awaitOperator(&runningApply{})
+				f.expectBarred("in a run without the flag", "map[]")
+				if step := f.release().Step(); !isWaiting || step.Color != sdk.Green {
+					_, status, _ := f.run("status checkout")
+					t.Fatalf("run does not wait for the deployment of green:\n%s", status)
+				}
+				f.Upgrade(sdk.Green, "v2")
+				f.mustRun("promote checkout")
+				if out := <-ended; !strings.HasPrefix(out, "exit 0") {
+					t.Errorf("run has not completed the release: %s", out)
+				}
+			})
+		})
+	}
+}
+
 func TestAbortOfAColorNamesItsCodeWithoutAColor(t *testing.T) {
 	withFleet(t, func(_ *testing.T, f *testFleet) {
 		f.mustRun("activate checkout --stable green")

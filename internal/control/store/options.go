@@ -91,6 +91,9 @@ func WithNeutral(on bool) Option {
 	return optionFunc(func(c *settings) { c.AllowNeutral = on })
 }
 
+// AllowsNeutral reports whether the store has [WithNeutral].
+func (s *Store) AllowsNeutral() bool { return s.settings.AllowNeutral }
+
 // WithChangingServices names the services that a release adds or removes. A colour may have no
 // process of them. [Store.Activate] puts them into the channel, and [Store.Finish] removes those that
 // neither colour has.

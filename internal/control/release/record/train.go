@@ -34,6 +34,8 @@ type train struct {
 	Texts []message.Coded `yaml:"texts,omitempty"`
 	// UsualDeployment is the time of a deployment in the earlier releases; 0: unknown.
 	UsualDeployment time.Duration `yaml:"usualDeployment,omitempty"`
+	// AllowsNeutral is the result of [Record.AllowsNeutral]. Version 0.10.0 drops it when it changes the record.
+	AllowsNeutral bool `yaml:"allowsNeutral,omitempty"`
 }
 
 // IsZero implements yaml.IsZeroer. The library's own test ignores origin, and would omit a train that has nothing else.
@@ -70,6 +72,12 @@ func (r *Record) Join(services []string) {
 	r.train.Joined = services
 	r.setPlan(r.plan)
 }
+
+// AllowNeutral records that an operator accepts processes without a colour for the rest of the release.
+func (r *Record) AllowNeutral() { r.train.AllowsNeutral = true }
+
+// AllowsNeutral reports whether each runner must accept processes without a colour; see [store.WithNeutral].
+func (r *Record) AllowsNeutral() bool { return r.train.AllowsNeutral }
 
 // ReplacedVersion returns the version that a replaced release wanted, and whether that release changed the service.
 func (r *Record) ReplacedVersion(service string) (string, bool) {

@@ -63,7 +63,11 @@ func (c Client) ReadDeploymentStart(ctx context.Context, rec *record.Record) err
 }
 
 // Save writes the record. It returns an error if the stored document has changed since the record was read.
+// If the store has [store.WithNeutral], the record keeps that option for later runners.
 func (c Client) Save(ctx context.Context, rec *record.Record) error {
+	if c.Store.AllowsNeutral() {
+		rec.AllowNeutral()
+	}
 	text, err := rec.Render()
 	if err == nil {
 		err = c.Store.Replace(ctx, catalog.Release+rec.Channel, text, rec.StoredText())
@@ -123,6 +127,9 @@ func (c Client) Fenced(rec *record.Record) *store.Store {
 	w := rec.ParsedPlan().Waits
 	opts := []store.Option{store.WithFence(rec.Revision), store.WithAuthor(cmp.Or(rec.TurnedBackBy(), c.Author)), store.WithNote(rec.Release()), store.WithChangingServices(rec.AddedOrRemovedServices()...)}
 	opts = append(opts, store.WithCourse(rec.Course()))
+	if rec.AllowsNeutral() {
+		opts = append(opts, store.WithNeutral(true))
+	}
 	if rec.ParsedPlan().Replicas != nil {
 		opts = append(opts, store.WithReplicas(rec.ParsedPlan().Replicas))
 	}
