@@ -28,10 +28,9 @@
 //
 // # Why the package does not use the client's consumers
 //
-// The consumers of the client v5.1.2 and v5.1.3 have several limitations:
+// The consumers of the client v5.1.4 have several limitations:
 //
 //   - They choose their client IDs, so that the colours of members cannot be derived from them.
-//   - They do not tell the proxy when they end, so the proxy lists them for two more minutes.
 //   - They leave goroutines and a connection behind.
 //   - They do not report when a proxy refuses a confirmation.
 //
