@@ -32,11 +32,12 @@ RUN ?= .
 SEEDS ?= 0
 STORIES := cmd/bluegreen/internal/stories
 
-# The packages that use dubbo-go, nacos-sdk-go or grpc-go, and the versions or branches for make upstream.
+# The packages that use dubbo-go, nacos-sdk-go or grpc-go.
 ADAPTERS ?= ./rpc/... ./registry/... ./internal/nacos/... ./sdk/nacos ./bgconfig ./bggrpc
-DUBBO_GO ?= latest
-NACOS_SDK ?= latest
-GRPC_GO ?= latest
+
+# The libraries that make upstream tests, each with the branch that gets its changes first.
+BRANCHES := dubbo.apache.org/dubbo-go/v3@develop github.com/nacos-group/nacos-sdk-go/v2@master google.golang.org/grpc@master \
+	github.com/apache/rocketmq-client-go/v2@master github.com/apache/rocketmq-clients/golang/v5@master
 
 # These packages and their tests start no goroutine, so the race detector would only slow them down.
 SEQUENTIAL := internal/rules/condition|internal/input/[a-z]+
@@ -72,7 +73,7 @@ UNRACED_FOLDERS = $(shell printf '%s\n' $(MARKED_FOLDERS) | grep -E '$(UNRACED)'
 RACED_FOLDERS = $(filter-out $(UNRACED_FOLDERS),$(MARKED_FOLDERS))
 
 .DEFAULT_GOAL := help
-.PHONY: help test race library-races upstream processes stories story-program world journeys comparison real-journeys lint lint-tests linters cross-vet vuln api screenshots integration kubernetes other-servers soak soak-packages shop fuzz bench figures clean
+.PHONY: help test race library-races upstream upstream-releases upstream-branches upstream-requirements processes stories story-program world journeys comparison real-journeys lint lint-tests linters cross-vet vuln api screenshots integration kubernetes other-servers soak soak-packages shop fuzz bench figures clean
 
 help: ## Show this list
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | awk -F':.*## ' '{printf "  make %-14s %s\n", $$1, $$2}'
@@ -110,16 +111,28 @@ library-races: ## The adapters without tools/race.supp: finds races between this
 	-GORACE='log_path="$(CURDIR)/bin/races/log" exitcode=0' $(GO) test $(RACE) -count=1 $(ADAPTERS) ./mq/rmq/... >bin/races.txt
 	$(GO) run -C tools ./racecheck $(CURDIR)/bin/races
 
-# GOFLAGS also reaches the go commands that tests start. A defect that a library has mended is news, not a failure.
+upstream: ## The adapters and whole releases with the newest releases and the main branches of the libraries; needs JDK 25 and Maven
+	@$(MAKE) -k -j1 upstream-releases upstream-branches upstream-requirements
+
+# Tests build programs from several modules, so a copy of the repository gets the VERSIONS in each of them.
+# A defect that a library has mended is news, not a failure. Only a real proxy serves rocketmq-clients.
 DEFECT_TESTS := ^Test(DubboStillHasTheDefects|BuiltInConsistentHashPicksFromStaleList)$$
+PROXY_RELEASES := ^Test(Settings|ConsumersOnRealProxy)$$/^(5.5_KV_pop|release)$$
+upstream-releases: VERSIONS = $(foreach branch,$(BRANCHES),$(firstword $(subst @, ,$(branch)))@latest)
+upstream-branches: VERSIONS = $(BRANCHES)
+upstream-releases upstream-branches:
+	copy=$$(mktemp -d) && trap 'rm -rf "$$copy"' EXIT && tar -cf - --exclude ./.git --exclude ./bin . | tar -xf - -C "$$copy" && cd "$$copy" || exit; \
+	for module in . integration internal/test/journey/service; do $(GO) -C $$module get $(VERSIONS) && $(GO) -C $$module mod tidy || exit; done; \
+	$(GO) test -vet=off -count=1 -run '$(DEFECT_TESTS)' ./rpc/internal/workaround; \
+	$(GO) test -vet=off -count=1 -p 4 -timeout 40m -skip '$(DEFECT_TESTS)' $(ARGS) $(ADAPTERS) ./mq/rmq/... ./mq/rmq5 || failed=1; \
+	$(GO) test -vet=off -count=1 -timeout 30m -run '^TestQuickRelease$$' ./internal/test/journey || failed=1; \
+	BLUEGREEN_REQUIRE_REAL=1 BLUEGREEN_SETTINGS=1 $(GO) test -C integration -vet=off -count=1 -timeout 30m -p 1 -run '$(PROXY_RELEASES)' ./settings ./mqproxy || failed=1; \
+	test -z "$$failed"
+
 DIRECT_REQUIREMENTS = $(shell awk 'NF == 2 && $$2 ~ /^v[0-9]/ {print $$1}' go.mod)
-upstream: export GOFLAGS += -modfile=$(CURDIR)/bin/upstream.mod -mod=mod
-upstream: ## The adapters with the newest dubbo-go, nacos-sdk-go and grpc-go, then a build with all newest requirements; DUBBO_GO=develop, ARGS=-short
+upstream-requirements: export GOFLAGS += -modfile=$(CURDIR)/bin/upstream.mod -mod=mod
+upstream-requirements:
 	mkdir -p bin && cp go.mod bin/upstream.mod && cp go.sum bin/upstream.sum
-	$(GO) get dubbo.apache.org/dubbo-go/v3@$(DUBBO_GO) github.com/nacos-group/nacos-sdk-go/v2@$(NACOS_SDK) google.golang.org/grpc@$(GRPC_GO)
-	-$(GO) test -vet=off -count=1 -run '$(DEFECT_TESTS)' ./rpc/internal/workaround
-	$(GO) test -vet=off -count=1 -p 4 -timeout 40m -skip '$(DEFECT_TESTS)' $(ARGS) $(ADAPTERS)
-	cp go.mod bin/upstream.mod && cp go.sum bin/upstream.sum
 	$(GO) get $(DIRECT_REQUIREMENTS:%=%@upgrade)
 	$(GO) build ./...
 	$(GO) test -vet=off -count=1 -run 'Query|EachKindOfGate' ./internal/control/verdict/promquery ./internal/control/verdict

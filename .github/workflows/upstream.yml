@@ -4,25 +4,13 @@ on:
   workflow_dispatch:
 permissions: {contents: read}
 jobs:
-  libraries:
+  check:
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
+    timeout-minutes: 240
     strategy:
       fail-fast: false
       matrix:
-        command:
-          - make upstream
-          - make upstream DUBBO_GO=develop NACOS_SDK=master GRPC_GO=master
-          - make library-races
-    steps:
-      - uses: actions/checkout@v5.0.0
-        with: {persist-credentials: false}
-      - uses: actions/setup-go@v6.0.0
-        with: {go-version: "1.27", check-latest: true}
-      - run: ${{ matrix.command }}
-  servers:
-    runs-on: ubuntu-24.04
-    timeout-minutes: 240
+        target: [upstream, library-races, other-servers]
     # .ci/install installs packages of Debian, and the suites create namespaces.
     container: {image: "golang:1.27-bookworm", options: --privileged --init}
     env: {BLUEGREEN_REQUIRE_REAL: "1"}
@@ -35,4 +23,4 @@ jobs:
         run: |
           say() { echo "$*"; }
           . .ci/install
-          make other-servers
+          make ${{ matrix.target }}
