@@ -32,7 +32,7 @@ const (
 // TestStoredData gives today's command the documents that each release has written; see testdata/stored/record.sh.
 func TestStoredData(t *testing.T) {
 	backups, _ := filepath.Glob("testdata/stored/*/*/backup.json") // the pattern is valid
-	if want := 9*3 + 10; len(backups) < want {
+	if want := 10*3 + 12; len(backups) < want {
 		t.Fatalf("got %d recorded states, want at least %d", len(backups), want)
 	}
 	for _, backup := range backups {
@@ -251,7 +251,7 @@ func deleteFields(fields map[string]any, names ...string) {
 // checkRecord checks that the command shows the record, with the plan as it was typed.
 func (u *upgradedSite) checkRecord() {
 	want := u.withoutPlan(u.stored.Rules[releaseID])
-	deleteFields(want, "watch", "train") // only the runner reads them
+	deleteFields(want, "watch", "train", "givenPlan", "planSupplement") // only the runner reads them
 	want["plan"] = u.shownPlan()
 	for _, change := range want["log"].([]any) {
 		setShownEvent(change.(map[string]any))
@@ -287,9 +287,25 @@ func (u *upgradedSite) checkArchive() {
 		for _, change := range want["log"].([]any) {
 			setShownEvent(change.(map[string]any))
 		}
-		deleteFields(want, "slot", "code") // only the runner reads them
+		u.checkDetails(want["release"], want["details"])
+		deleteFields(want, "slot", "code", "details") // the report lacks them
 		u.expectValues("report", u.runJSON("report", "shop", fmt.Sprint(want["release"])), want)
 	}
+}
+
+// checkDetails checks that the list of releases shows the stored details of one. Versions before 0.10.0 store none.
+func (u *upgradedSite) checkDetails(release, details any) {
+	if details == nil {
+		return
+	}
+	var got any
+	rows, _ := u.runJSON("releases", "shop").([]any)
+	for _, row := range rows {
+		if row.(map[string]any)["release"] == release {
+			got = row
+		}
+	}
+	u.expectValues("releases", got, details)
 }
 
 // checkRewrite checks that the record keeps its facts when today's command writes it.

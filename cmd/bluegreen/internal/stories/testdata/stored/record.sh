@@ -8,14 +8,15 @@
 # Never record a folder again to make a test pass: users have these documents.
 set -euo pipefail
 declare -A commits=([0.1.0]=6b1b0fc [0.2.0]=46b6351 [0.3.0]=7b72a53d [0.4.0]=393b93bd [0.5.0]=1ec0f51b
-	[0.6.0]=ad61c44c [0.7.0]=55d71d65 [0.8.0]=60d2aeeb [0.9.0]=6ce85463)
+	[0.6.0]=ad61c44c [0.7.0]=55d71d65 [0.8.0]=60d2aeeb [0.9.0]=6ce85463 [0.10.0]=c35ce385)
+last=0.10.0 # its command runs Nacos
 version=$1 kind=${2:-}
 here=$(cd "$(dirname "$0")" && pwd)
 builds=${BUILDS:-${TMPDIR:-/tmp}/bluegreen-releases}
 
 build() { # build VERSION
 	local dir=$builds/${commits[$1]} tags=
-	case $1 in 0.1.0) tags=first ;; 0.9.0) tags=config ;; esac
+	case $1 in 0.1.0) tags=first ;; 0.9.0 | 0.10.0) tags=config ;; esac
 	[ ! -x "$dir/shop" ] || return 0
 	mkdir -p "$dir/src"
 	git -C "$(git -C "$here" rev-parse --show-toplevel)" archive "${commits[$1]}" | tar -x -C "$dir/src"
@@ -26,7 +27,7 @@ build() { # build VERSION
 # The recording has its own network, host name and /etc/hosts. So the documents say nothing about this machine.
 if [ $$ != 1 ]; then
 	build "$version"
-	build 0.9.0
+	build $last
 	exec unshare --map-root-user --net --uts --mount --pid --fork --kill-child bash "$0" "$@"
 fi
 cd "$(mktemp -d)"
@@ -38,7 +39,7 @@ mount --bind hosts /etc/hosts
 unset "${!BLUE_GREEN_@}" {http,https,HTTP,HTTPS}_{proxy,PROXY}
 export HOME=$PWD XDG_CACHE_HOME=$PWD TZ=UTC BLUE_GREEN_NACOS_ADDR=127.0.0.1:8848 BLUE_GREEN_AUTHOR=ci@host
 PATH=$builds/${commits[$version]}:$PATH
-latest=$builds/${commits[0.9.0]}/bluegreen
+latest=$builds/${commits[$last]}/bluegreen
 
 await() { # await SECONDS COMMAND...
 	local end=$((SECONDS + $1))
