@@ -118,7 +118,7 @@ upstream: ## The adapters and whole releases with the newest releases and the ma
 # A defect that a library has mended is news, not a failure. Only a real proxy serves rocketmq-clients.
 DEFECT_TESTS := ^Test(DubboStillHasTheDefects|BuiltInConsistentHashPicksFromStaleList)$$
 PROXY_RELEASES := ^Test(Settings|ConsumersOnRealProxy)$$/^(5.5_KV_pop|release)$$
-upstream-releases: VERSIONS = $(foreach branch,$(BRANCHES),$(firstword $(subst @, ,$(branch)))@latest)
+upstream-releases: VERSIONS = $(foreach branch,$(BRANCHES),$(firstword $(subst @, ,$(branch)))@upgrade)
 upstream-branches: VERSIONS = $(BRANCHES)
 upstream-releases upstream-branches:
 	copy=$$(mktemp -d) && trap 'rm -rf "$$copy"' EXIT && tar -cf - --exclude ./.git --exclude ./bin . | tar -xf - -C "$$copy" && cd "$$copy" || exit; \
