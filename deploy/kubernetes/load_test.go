@@ -15,7 +15,6 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation/field"
 	"k8s.io/apimachinery/pkg/util/yaml"
 	"k8s.io/kubernetes/pkg/api/legacyscheme"
-	"k8s.io/kubernetes/pkg/api/pod"
 	"k8s.io/kubernetes/pkg/apis/apps"
 	_ "k8s.io/kubernetes/pkg/apis/apps/install"
 	appsvalidation "k8s.io/kubernetes/pkg/apis/apps/validation"
@@ -97,7 +96,7 @@ func validateObject(o runtime.Object) (field.ErrorList, error) {
 	}
 	switch x := internal.(type) {
 	case *apps.Deployment:
-		return appsvalidation.ValidateDeployment(x, pod.GetValidationOptionsFromPodTemplate(&x.Spec.Template, nil)), nil
+		return appsvalidation.ValidateDeployment(x, corevalidation.GetValidationOptionsFromPodTemplate(&x.Spec.Template, nil)), nil
 	case *autoscaling.HorizontalPodAutoscaler:
 		return autoscalingvalidation.ValidateHorizontalPodAutoscaler(x, autoscalingvalidation.HorizontalPodAutoscalerSpecValidationOptions{MinReplicasLowerBound: 1}), nil
 	case *policy.PodDisruptionBudget:
