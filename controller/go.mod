@@ -16,7 +16,7 @@ require (
 	golang.org/x/net v0.65.0
 	google.golang.org/grpc v1.86.0
 	google.golang.org/protobuf v1.36.12
-	// controller-runtime 0.25 does not compile with k8s.io 0.38.
+	// The fake client of controller-runtime 0.25 does not compile with k8s.io 0.38; see ../tools/weight/README.md.
 	k8s.io/api v0.37.3
 	k8s.io/apimachinery v0.37.3
 	k8s.io/client-go v0.37.3

@@ -1,7 +1,9 @@
 package weight
 
 import (
+	"os/exec"
 	"slices"
+	"strings"
 	"testing"
 
 	yaml3 "go.yaml.in/yaml/v3"
@@ -22,5 +24,19 @@ func TestYAML4RefusesTheStepsOfAPlan(t *testing.T) {
 	}
 	if yaml4.Unmarshal([]byte(list), new(steps)) == nil {
 		t.Error("version 4 reads the list now; move to it, and remove its exception from README.md")
+	}
+}
+
+// TestFakeClientPredatesKubernetes138 shows why the controller stays with k8s.io 0.37. The interfaces of 0.38 have the
+// types of structured-merge-diff 7, so the fake client that the reconciler's tests need would not compile.
+func TestFakeClientPredatesKubernetes138(t *testing.T) {
+	list := exec.CommandContext(t.Context(), "go", "list", "-C", "../../controller", "-f", "{{.Imports}}", "sigs.k8s.io/controller-runtime/pkg/client/fake")
+	list.Stderr = t.Output()
+	imports, err := list.Output()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !strings.Contains(string(imports), "sigs.k8s.io/structured-merge-diff/v6/") {
+		t.Error("the fake client has left structured-merge-diff 6; require the latest k8s.io, and remove its exception from README.md")
 	}
 }
