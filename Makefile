@@ -116,7 +116,7 @@ upstream: ## The adapters and whole releases with the newest releases and the ma
 
 # Tests build programs from several modules, so a copy of the repository gets the VERSIONS in each of them.
 # A defect that a library has mended is news, not a failure. Only a real proxy serves rocketmq-clients.
-DEFECT_TESTS := ^Test(DubboStillHasTheDefects|BuiltInConsistentHashPicksFromStaleList)$$
+DEFECT_TESTS := ^Test(DubboStillHasTheDefects|BuiltInConsistentHashKeepsOneRing)$$
 PROXY_RELEASES := ^Test(Settings|ConsumersOnRealProxy)$$/^(5.5_KV_pop|release)$$
 upstream-releases: VERSIONS = $(foreach branch,$(BRANCHES),$(firstword $(subst @, ,$(branch)))@upgrade)
 upstream-branches: VERSIONS = $(BRANCHES)

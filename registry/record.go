@@ -123,7 +123,7 @@ func applyState(p *vo.RegisterInstanceParam, id sdk.Identity, want State) {
 		meta = map[string]string{}
 	}
 	if want.Governed {
-		p.Enable = want.Enabled // dubbo-go 3.3.2 always registers with true
+		p.Enable = want.Enabled // dubbo-go 3.3.3 always registers with true
 	}
 	if want.setsWeights() {
 		p.Weight = float64(want.Weight)

@@ -108,7 +108,7 @@ func (n *Naming) SelectAllInstances(param vo.SelectAllInstancesParam) ([]model.I
 }
 
 // cloneInstances returns a copy of a list with its metadata. nacos-sdk-go passes the same list to all
-// subscribers, keeps it, and sorts it later. dubbo-go v3.3.2 deletes a key from the metadata of
+// subscribers, keeps it, and sorts it later. dubbo-go v3.3.3 deletes a key from the metadata of
 // each instance that it receives, while other subscribers read them.
 func cloneInstances(list []model.Instance) []model.Instance {
 	list = slices.Clone(list)

@@ -12,7 +12,7 @@ const FullWeight = 100
 // State is the wanted content of a record.
 //
 // Nacos hides disabled instances from all subscribers, but it does not hide instances with weight
-// 0. The weight is written twice, because dubbo-go 3.3.2 callers without the SDK use the metadata
+// 0. The weight is written twice, because dubbo-go callers without the SDK use the metadata
 // key "weight" if they subscribe by interface, and the weight of the instance if they subscribe by
 // application. Both get the same value, but the instance gets at least 1. In a lane, an instance
 // that does not belong to dubbo-go is registered with 0.
@@ -53,8 +53,8 @@ func (s State) String() string {
 // gets as many calls as instances without the SDK. In an active channel, the colour with the larger
 // share has the full weight, and only the weight of the other colour is reduced. A change of the
 // share therefore writes only half of the records. A release should change the share in few steps:
-// after each change of a weight, dubbo-go 3.3.2 callers without the SDK open a new connection to
-// the instance, and triple never closes the old one.
+// after each change of a weight, dubbo-go callers without the SDK open a new connection to
+// the instance. Up to 3.3.2, triple never closes the old one.
 //
 // A process with another version than the channel names has the lowest weight.
 //

@@ -12,7 +12,7 @@ import (
 )
 
 // Until a channel of its service is active, a process keeps the weights that it registered with,
-// like the instances without the SDK. By default, dubbo-go 3.3.2 registers the weight 0 by
+// like the instances without the SDK. By default, dubbo-go 3.3.3 registers the weight 0 by
 // interface and 1 by application: an instance with weight 100 next to them gets all calls. For the
 // same reason:
 //

@@ -52,7 +52,7 @@ func isAsyncCall(url *common.URL, inv base.Invocation) bool {
 // minReplyTimeout is the minimum of [replyTimeout].
 const minReplyTimeout = 15 * time.Second
 
-// replyTimeout returns how long an asynchronous call counts as in flight at most. dubbo-go v3.3.2
+// replyTimeout returns how long an asynchronous call counts as in flight at most. dubbo-go v3.3.3
 // does not report a reply that will never arrive, and delivers a reply that arrives after the
 // timeout.
 func replyTimeout(url *common.URL) time.Duration {

@@ -3,7 +3,6 @@ package rpc
 import (
 	"context"
 	"errors"
-	"fmt"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -51,18 +50,21 @@ func attachToHost(host appHost) error {
 	if err != nil {
 		return err
 	}
-	in.discoversRegistries = true
 	in.stopLimit = host.StopLimit()
 	in.registerExtensions()
-	// bluegreen.Start runs before dubbo-go has read its configuration. The finder therefore replaces
-	// dubbo-go's registry protocol, and takes over each registry just before dubbo-go connects to it.
-	// The timeouts of the client start with the first registry, see sdk.Opener.
+	in.wrapRegistryProtocol(host)
+	return nil
+}
+
+// wrapRegistryProtocol lets the adapter take over each registry just before dubbo-go connects to it. With a host, the
+// adapter also creates the connections then, because bluegreen.Start runs before dubbo-go has read its configuration.
+// The timeouts of the client start with the first registry, see sdk.Opener.
+func (in *Installed) wrapRegistryProtocol(host appHost) {
 	found := &registryInterceptor{Protocol: protocol.GetProtocol(), adapter: in, host: host}
-	if host.NeedsNacos() {
+	if host != nil && host.NeedsNacos() {
 		found.prepareSearch()
 	}
 	extension.SetProtocol(constant.RegistryProtocol, func() base.Protocol { return found })
-	return nil
 }
 
 // registryInterceptor wraps dubbo-go's registry protocol. Every reference and every service reaches its registry
@@ -70,7 +72,7 @@ func attachToHost(host appHost) error {
 type registryInterceptor struct {
 	base.Protocol
 	adapter *Installed
-	host    appHost
+	host    appHost // nil: Install has created the connections
 
 	mu             sync.Mutex // held while the SDK takes over a registry, or looks for the rules
 	search         rulesSearch
@@ -90,6 +92,7 @@ func (f *registryInterceptor) Refer(url *common.URL) base.Invoker {
 		return failingInvoker{base.NewBaseInvoker(url), err}
 	}
 	invoker := f.Protocol.Refer(url)
+	f.adapter.checkCallerRegistry(url)
 	if invoker != nil {
 		f.adapter.endWithTest(invoker.Destroy)
 	}
@@ -111,11 +114,14 @@ func (i failingInvoker) Invoke(context.Context, base.Invocation) result.Result {
 // Export implements dubbo-go's protocol.
 func (f *registryInterceptor) Export(invoker base.Invoker) base.Exporter {
 	f.noticeServer()
+	f.adapter.bypass.recordExport(invoker.GetURL())
 	if err := f.interceptRegistry(invoker.GetURL(), f.search.addService); err != nil {
 		fatal.End(f.adapter.tracer.Client(), err)
 		return nil
 	}
-	return f.Protocol.Export(invoker)
+	exporter := f.Protocol.Export(invoker)
+	f.adapter.checkProviderRegistry(invoker.GetURL())
+	return exporter
 }
 
 // UnregisterRegistries implements base.RegistryUnregisterer.
@@ -126,28 +132,25 @@ func (f *registryInterceptor) UnregisterRegistries() {
 }
 
 // GetRegistries implements registry.RegistryFactory. dubbo-go registers applications through it.
-func (f *registryInterceptor) GetRegistries() []dubboregistry.Registry {
-	if known, ok := f.Protocol.(dubboregistry.RegistryFactory); ok {
-		return known.GetRegistries()
-	}
-	return nil
-}
+func (f *registryInterceptor) GetRegistries() []dubboregistry.Registry { return dubboRegistries() }
 
-// interceptRegistry puts the SDK in front of a registry. It does nothing for a registry that the SDK has already
-// taken over, or that is not Nacos. addToSearch receives url while the process looks for its rules.
+// interceptRegistry puts the SDK in front of a registry. It does nothing for a registry that is not Nacos, or that
+// Install has not got. addToSearch receives url while the process looks for its rules.
 func (f *registryInterceptor) interceptRegistry(url *common.URL, addToSearch func(*common.URL) (isDue bool)) error {
-	if url.GetParam(constant.RegistryKey, "") != constant.NacosKey {
+	if !isNacos(url) {
 		return nil
-	}
-	r := registryFromURL(url)
-	name := url.GetParam(constant.ClientNameKey, "") + r.Namespace
-	if name != r.poolKey() {
-		return fmt.Errorf("rpc: registry %s: dubbo-go's connection is named %q, want %q; remove the parameter %s", r.Address, name, r.poolKey(), constant.ClientNameKey)
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if err := f.locateRules(url, addToSearch); err != nil || f.adapter.controlsRegistry(usedRegistry{poolKey: name}) {
+	if err := f.locateRules(url, addToSearch); err != nil {
 		return err
+	}
+	r := registryFromURL(url)
+	if known := f.adapter.connectionOf(r); known != nil {
+		return known.share(f.adapter, url)
+	}
+	if f.host == nil {
+		return nil
 	}
 	c, err := r.nacosConfig()
 	if err == nil {
@@ -157,7 +160,7 @@ func (f *registryInterceptor) interceptRegistry(url *common.URL, addToSearch fun
 		return err
 	}
 	r.TLS, r.Scheme, r.RAM = c.TLS, c.Scheme, c.RAM
-	if err := f.adapter.interceptRegistry(r, nil); err != nil {
+	if err := f.adapter.connect(r, url, nil); err != nil {
 		return err
 	}
 	if !f.host.NeedsNacos() {

@@ -40,7 +40,7 @@ func TestAttemptsKeepTheirColour(t *testing.T) {
 		{constant.ClusterKeyForking, "", calls, [2]int{calls, calls}, 2 * calls, false},
 		{constant.ClusterKeyAvailable, "", calls, [2]int{0, calls}, calls, false},
 		{constant.ClusterKeyFailsafe, "@fail(1000)", calls, [2]int{-1, -1}, calls, false},
-		// dubbo-go v3.3.2 makes one more attempt for its clients, whatever "retries" says. This
+		// dubbo-go v3.3.3 makes one more attempt for its clients, whatever "retries" says. This
 		// case must be the last one: nothing reports that the second attempt was the last one.
 		{constant.ClusterKeyFailback, "@fail(1000)", 1, [2]int{1, 1}, 2, true},
 	} {

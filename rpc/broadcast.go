@@ -103,7 +103,7 @@ func (f *clientFilter) sendCopy(ctx context.Context, b *broadcast, invoker base.
 	}
 	inv.SetAttachment(tracing.Key, text)
 	updateBaggage(inv, b.decisions, url.GetParam(registry.KeyService, "") == "")
-	res := f.forward(ctx, invoker, inv)
+	res := forward(ctx, invoker, inv)
 	if res.Error() != nil {
 		f.tracer.Client().Logger().WarnContext(ctx, "bluegreen: a broadcast call has failed on the other colour", "method", inv.MethodName(), "instance", url.Location, "error", res.Error())
 	}

@@ -26,14 +26,14 @@ func TestPooledClientRecoversFromDeadlock(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	entry, err := gostnacos.NewNacosNamingClient(r.poolKey(), true, servers, cfg) // own finds this entry in the pool
+	entry, err := gostnacos.NewNacosNamingClient(poolNameOf(r.url()), true, servers, cfg) // own finds this entry in the pool
 	if err != nil {
 		t.Fatal(err)
 	}
 	inner := entry.Client()
 	t.Cleanup(inner.CloseClient)
 	client := sdktest.NewClient(t, sdk.Identity{Service: "order", Color: sdk.Blue}, source)
-	if _, err := r.createPooledClient(&Installed{tracer: tracing.New(client), routers: &routerFactory{}}, nil); err != nil {
+	if err := (&Installed{tracer: tracing.New(client), routers: &routerFactory{}}).connect(r, r.url(), nil); err != nil {
 		t.Fatal(err)
 	}
 	namingtest.CheckRecovery(t, dev, inner)

@@ -10,8 +10,6 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/internal/nacos/nacosprobe"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
-	"github.com/bluegreen-go/bluegreen/internal/process/libversion"
-	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 // diagnosingClient is a naming client that adds the address of the registry and the cause to the error of
@@ -50,13 +48,4 @@ func (e diagnosingClient) BatchRegisterInstance(param vo.BatchRegisterInstancePa
 // UpdateInstance implements the naming client.
 func (e diagnosingClient) UpdateInstance(param vo.UpdateInstanceParam) (bool, error) {
 	return e.addDiagnosis(e.INamingClient.UpdateInstance(param))
-}
-
-// reportLoss logs and reports a workaround that turns out to be impossible after the start.
-func (in *Installed) reportLoss(loss libversion.Loss) {
-	in.reportLossOnce.Do(func() {
-		client := in.tracer.Client()
-		client.Logger().Warn("bluegreen: a workaround for dubbo-go is disabled (see docs/compatibility.md)", "version", loss.Version, "reason", loss.Reason, "effect", loss.Effect)
-		client.AddPart(libversion.Section, sdk.SectionFunc(func() any { return []libversion.Loss{loss} }))
-	})
 }

@@ -1,4 +1,4 @@
-// Package rpc is for services: it is the adapter for dubbo-go 3.3.2. It keeps the process's calls
+// Package rpc is for services: it is the adapter for dubbo-go 3.3.3. It keeps the process's calls
 // on one colour, and makes its registrations follow the rules. A service imports it with a blank
 // name and calls bluegreen.Start, as in the example. A program that needs more settings passes
 // bluegreen.WithoutAdapters to Start, and then calls [Install] with the tracer of the App.
@@ -20,18 +20,15 @@
 //
 //   - the limit for replies that never arrive (replyTimeout),
 //   - the mark of instances whose record names no application (noApplicationMetadataKey),
-//   - groups whose list has become empty (Route of colorRouter),
-//   - the brackets of IPv6 addresses (config of [Registry]),
-//   - the warning about provided-by (checkReference).
+//   - the brackets of IPv6 addresses (config of [Registry]).
 //
-// In addition to exported functions, the package relies on these details of v3.3.2. Each has a test
+// In addition to exported functions, the package relies on these details of v3.3.3. Each has a test
 // that fails when the detail changes:
 //
 //   - the names of cluster strategies and load balancers (TestStrategiesAreKnown),
 //   - the work of the router chain apart from calling its routers (TestShortcutNeedsAllRouters),
 //   - the type of the callback of asynchronous calls (TestAsyncCallIsInFlightUntilItsReply),
-//   - the name under which Nacos clients are pooled (TestDrainedProcessFromInstanceAPIRegistersDisabled,
-//     TestDrainedProcessFromConfigFileRegistersDisabled; [Installed.Verify] at run time).
+//   - the names under which Nacos clients are pooled (TestSDKOwnsEachNamingClient; [Installed.Verify] at run time).
 //
 // dubbo-go keeps its extensions in global maps. It therefore belongs to one App at a time, which must
 // start before dubbo.NewInstance, NewServer or NewClient. The log and `bluegreen lint` name a reference
@@ -42,11 +39,11 @@
 // The adapter changes these global parts of dubbo-go. A local App changes none of them, and a test gets them back
 // when its App stops.
 //
-//   - The protocol "registry" is wrapped to find the Nacos registries, unless the program calls Install itself.
-//   - The pooled naming client of each registry is wrapped. It makes registrations follow the rules, hides
-//     outages, and repeats a list when missing metadata arrive.
-//   - The protocol "filter" is replaced by a wrapper of the built-in one. It closes connections after their last
-//     call, and restores tags.
+//   - The protocol "registry" is wrapped to find the Nacos registries, and to check that they use the SDK's client.
+//   - The pooled naming client of each registry is wrapped. It makes registrations follow the rules, and hides
+//     outages.
+//   - The protocol "filter" is replaced by a wrapper of the built-in one. It keeps a connection of the dubbo protocol
+//     until its last reply, and restores tags.
 //   - One cluster interceptor is added. It starts and ends a call, and repeats an unsent one.
 //   - The nine built-in clusters are wrapped to skip routers that cannot change the result, unless
 //     BLUE_GREEN_RPC_SHORTCUT is false.
@@ -54,8 +51,7 @@
 //   - The load balancer "consistenthashing" is replaced by one that keeps a ring for each list of instances.
 //   - The load balancer "bluegreen" is added. It is the same as "random" while no App has dubbo-go.
 //   - One post-processor of the configuration adds the filters and the parameters "bg.*".
-//   - Each reference gets a filter, which also runs "cshutdown". It sends the colours of the request, and
-//     separates parallel attempts.
+//   - Each reference gets a filter. It sends the colours of the request, and gives a late attempt its own reply.
 //   - Each service gets a first and a last filter. They receive the colours, and count results. In a release, the
 //     first one also encodes each protobuf reply to a caller without the SDK, to notice if triple refuses it.
 //   - The health service gets a filter that answers checks with NOT_SERVING at the stop. Watches get that status
@@ -68,13 +64,10 @@
 //     loses "weight" if the process has a colour. A lane publishes the weight 0.
 //   - The comparison of URLs is wrapped to keep the connection when a weight changes, and to restore tags.
 //   - The receivers of closing notices are replaced to accept a restart at the same address.
-//   - The graceful shutdown has its signal handler off, adjusted waits and one more callback, so that the SDK
-//     orders the stop.
-//   - One private field is replaced in triple's streams and in its invokers, to notice the end of a stream and to
-//     close unused connections.
+//   - The graceful shutdown has its signal handler off and adjusted waits, so that the SDK orders the stop.
 //   - The logger is replaced only by dubbolog.Register.
 package rpc
 
 // Files: interceptor.go finds the decisions of a call, router.go selects the instances, and filter.go sends the
 // decisions. provider.go and result.go count the result that the caller gets. ownership.go and uninstall.go pass dubbo-go
-// from one App to the next.
+// from one App to the next. connection.go gives dubbo-go the SDK's naming clients, and bypass.go checks that it uses them.

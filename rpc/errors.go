@@ -12,7 +12,7 @@ import (
 var (
 	ErrInstalled  = errors.New("rpc: dubbo-go belongs to one App at a time, and an earlier bluegreen.Start or rpc.Install of this process still runs; stop that App first, or pass bluegreen.WithLocal in a test")
 	errNoRegistry = errors.New("rpc: no registry given")
-	ErrNotOwned   = errors.New("rpc: no registration has reached the SDK: look for an earlier error in the log; if there is none, start the SDK before dubbo-go, and give Install exactly the registry address that dubbo-go uses")
+	ErrNotOwned   = errors.New("rpc: the SDK does not control the registrations of this process")
 	ErrSimplified = errors.New("rpc: a simplified registry drops the keys that carry the colour of an instance: set simplified: false")
 )
 

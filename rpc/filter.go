@@ -8,7 +8,6 @@ import (
 
 	"dubbo.apache.org/dubbo-go/v3/common"
 	"dubbo.apache.org/dubbo-go/v3/common/constant"
-	"dubbo.apache.org/dubbo-go/v3/filter"
 	"dubbo.apache.org/dubbo-go/v3/protocol/base"
 	"dubbo.apache.org/dubbo-go/v3/protocol/result"
 
@@ -22,8 +21,8 @@ import (
 // clientFilter writes the decisions into the attachments. It runs once per attempt, after dubbo-go
 // has chosen the instance and before the OpenTelemetry filter.
 type clientFilter struct {
+	passResponse
 	tracer *tracing.Tracer
-	next   filter.Filter // runs inside this filter; may be nil
 }
 
 // Invoke implements dubbo-go's filter.Filter.
@@ -44,7 +43,7 @@ func (f *clientFilter) invokeWithDecisions(ctx context.Context, invoker base.Inv
 	text := trail.Text()
 	if text == "" {
 		clearStaleAttachment(trail, inv)
-		return f.forward(ctx, invoker, inv)
+		return forward(ctx, invoker, inv)
 	}
 	url := invoker.GetURL()
 	writeDecisions(f.tracer, trail, url, inv)
@@ -58,7 +57,7 @@ func (f *clientFilter) invokeWithDecisions(ctx context.Context, invoker base.Inv
 	}
 	updateBaggage(inv, text, needsMember)
 	if c == nil {
-		return f.forward(ctx, invoker, inv)
+		return forward(ctx, invoker, inv)
 	}
 	countBalancerCrossing(c, url)
 	c.SetTarget(inv.MethodName(), url != nil && url.GetParam(registry.KeyMark, "") != "")
@@ -72,8 +71,7 @@ func (f *clientFilter) invokeWithDecisions(ctx context.Context, invoker base.Inv
 const sdkCallerSuffix = "!"
 
 // writeDecisions puts the decisions into the attachments unless they are already there. The router has
-// usually written them before. This matters for parallel attempts (forking): they share the
-// invocation, and dubbo-go reads its attachments without a lock.
+// usually written them before.
 func writeDecisions(tracer *tracing.Tracer, trail *tracing.Trail, url *common.URL, inv base.Invocation) {
 	text := trail.Text()
 	if text == "" {
@@ -103,9 +101,9 @@ func (f *clientFilter) attempt(ctx context.Context, c *route.Call, invoker base.
 	if c.Over() {
 		defer c.Attempt()()
 	}
-	res := f.forward(ctx, invoker, inv)
+	res := forward(ctx, invoker, inv)
 	failed := res.Error() != nil
-	if !workaround.HasTrackableStream(res) { // the interceptor counts a stream when it ends
+	if !streamWatchOf(inv).isOpen(res) { // the interceptor counts a stream when it ends
 		c.AttemptedWith(resultOfAttempt(ctx, res), res.Error())
 	}
 	switch {
@@ -178,19 +176,12 @@ const baggageKey = "baggage"
 
 // forward calls the next filter or the instance. The call counts as load of the instance until it
 // returns.
-func (f *clientFilter) forward(ctx context.Context, invoker base.Invoker, inv base.Invocation) result.Result {
-	p := peerOf(invoker.GetURL())
-	if p != nil {
+func forward(ctx context.Context, invoker base.Invoker, inv base.Invocation) result.Result {
+	if p := peerOf(invoker.GetURL()); p != nil {
 		p.load.Begin()
 		defer p.load.End()
 	}
-	switch {
-	case f.next == nil:
-		return invoker.Invoke(ctx, inv)
-	case p != nil:
-		invoker = p.withShortURL(&p.requestInvoker, invoker)
-	}
-	return f.next.Invoke(ctx, invoker, inv)
+	return invoker.Invoke(ctx, inv)
 }
 
 // countBalancerCrossing counts a crossing if the load balancer chose an instance of another colour than the router
@@ -206,15 +197,4 @@ func countBalancerCrossing(c *route.Call, url *common.URL) {
 	if is := url.GetParam(registry.KeyColor, ""); is != "" && is != d.Color.String() {
 		c.Crossed(sdk.Decision{Channel: d.Channel, From: d.Color, Color: d.Color.Other(), Reason: "load-balancer"})
 	}
-}
-
-// OnResponse implements filter.Filter. It calls the next filter, if there is one.
-func (f *clientFilter) OnResponse(ctx context.Context, res result.Result, invoker base.Invoker, inv base.Invocation) result.Result {
-	if f.next == nil {
-		return res
-	}
-	if p := peerOf(invoker.GetURL()); p != nil {
-		invoker = p.withShortURL(&p.responseInvoker, invoker)
-	}
-	return f.next.OnResponse(ctx, res, invoker, inv)
 }

@@ -17,7 +17,7 @@ import (
 func (w *testRegistry) startWithSpecialSettings(app, color string, s dubbotest.Overrides, consume ...string) *dubbotest.Node {
 	w.t.Helper()
 	cfg := w.config(app, color, consume...)
-	cfg.Overrides, cfg.UseInstall = s, s.ClientName != "" // bluegreen.Start refuses a named connection
+	cfg.Overrides = s
 	if s.DirectURLs != nil {
 		cfg.RulesAddr = cfg.Registry // no reference leads to it
 	}
@@ -148,7 +148,7 @@ func TestNeutralProviders(t *testing.T) {
 }
 
 // Interfaces with a group and version work like others. With a wildcard or a list as group or
-// version, dubbo-go v3.3.2 finds no instances in Nacos, with or without the SDK.
+// version, dubbo-go v3.3.3 finds no instances in Nacos, with or without the SDK.
 func TestGroupAndVersion(t *testing.T) {
 	tier.Processes(t)
 	t.Parallel()
@@ -221,7 +221,7 @@ func TestInterfaceOfTwoApplications(t *testing.T) {
 
 // A simplified registry removes the SDK's keys from a registration. Nothing is then registered, and
 // the log contains the reason. With registration by interface the process ends. With registration
-// by application only, dubbo-go v3.3.2 continues.
+// by application only, dubbo-go v3.3.3 continues.
 func TestSimplifiedRegistry(t *testing.T) {
 	tier.Processes(t)
 	t.Parallel()
@@ -273,30 +273,13 @@ func TestDirectAddress(t *testing.T) {
 	}
 }
 
-// dubbo-go v3.3.2 finds no instances if provided-by names the application of an interface.
-func TestProvidedBySettingFindsNoInstances(t *testing.T) {
+func TestProvidedBySettingKeepsTheColour(t *testing.T) {
 	tier.Processes(t)
 	t.Parallel()
 	w := newTestRegistry(t, activeChannel("checkout", 1, 1, 0, "order"))
 	w.registrationMode = dubbotest.Application
 	w.startBlueAndGreen("order")
 	caller := w.startWithSpecialSettings("gateway", "", dubbotest.Overrides{ProvidedBy: "order"}, "x.order")
-	wantWarning(t, caller, "provided-by", "x.order")
-	if r := caller.Call("x.order", "", 1, 1); len(r.Errors) != 1 {
-		t.Errorf("%v; dubbo-go finds providers now: the warning and the documents say otherwise", r)
-	}
-}
-
-// If the configuration names the connection, Install cannot find it.
-func TestNamedConnection(t *testing.T) {
-	tier.Processes(t)
-	t.Parallel()
-	w := newTestRegistry(t, activeChannel("checkout", 1, 1, 1, "order"))
-	order := w.startWithSpecialSettings("order", "blue", dubbotest.Overrides{ClientName: "mine"})
-	eventually.True(t, "Verify names it", func() bool {
-		got := order.Verify()
-		return strings.Contains(got, rpc.ErrNotOwned.Error()) && strings.Contains(got, `remote-client-name set to "mine"`)
-	})
-	gateway := w.startWithSpecialSettings("gateway", "", dubbotest.Overrides{ClientName: "mine"}, "x.order")
-	wantWarning(t, gateway, "Install got", `remote-client-name set to "mine"`)
+	w.awaitConverged(1, caller)
+	wantCalls(t, caller, "x.order", "order/blue")
 }

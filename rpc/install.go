@@ -3,8 +3,6 @@ package rpc
 import (
 	"context"
 	"fmt"
-	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -42,7 +40,6 @@ import (
 const (
 	extensionName      = "bluegreen"
 	clientFilterName   = "bluegreenClient"
-	clientShutdownName = "bluegreenClientShutdown"
 	providerFilterName = "bluegreenProvider"
 	handlerFilterName  = "bluegreenHandler"
 	healthFilterName   = "bluegreenHealth"
@@ -50,24 +47,22 @@ const (
 
 // Installed is the installed adapter.
 type Installed struct {
-	tracer              *tracing.Tracer
-	routers             *routerFactory
-	providedInterfaces  providedInterfaces
-	discoversRegistries bool // attachToHost installed the adapter: it takes registries over when dubbo-go connects to them
+	tracer             *tracing.Tracer
+	routers            *routerFactory
+	providedInterfaces providedInterfaces
 
-	reportLossOnce        sync.Once
 	reportListenErrorOnce sync.Once
 	metadataWriter        *workaround.MetadataWriter
 	registrations         registrationQueue
+	bypass                bypassCheck
 
 	useRoutingShortcut bool                // see EnvShortcut
 	isInTest           bool                // the stop leaves dubbo-go usable for the next test
 	earlyReferences    []private.Reference // those from before the adapter
 
 	mu                     sync.Mutex
-	namingClients          []*registry.Naming
-	controlledRegistries   []Registry // the registries of namingClients, in the same order
-	registrationBlockedErr error      // reason to refuse all registrations; nil: they are allowed
+	connections            []*connection
+	registrationBlockedErr error // reason to refuse all registrations; nil: they are allowed
 	uninstallSteps         []func()
 
 	exportedServices atomic.Int32 // number of services that this process offers
@@ -75,7 +70,6 @@ type Installed struct {
 	weight           atomic.Value // string: the provider's weight, as dubbo-go registers it for interfaces
 	runningHandlers  atomic.Int64 // number of running handlers
 
-	callbacksDone  <-chan struct{} // see workaround.SkipLoaderCallback
 	isStopping     atomic.Bool
 	stopLimit      time.Duration          // of the process; 0: unknown
 	shutdownConfig *global.ShutdownConfig // mu guards its settings until isStopping is set
@@ -131,11 +125,12 @@ func Install(tracer *tracing.Tracer, registries []Registry, opts ...Option) (*In
 		return nil, err
 	}
 	for _, r := range registries {
-		if err := in.interceptRegistry(r, cfg.namingOptions); err != nil {
+		if err := in.connect(r, r.url(), cfg.namingOptions); err != nil {
 			return nil, err
 		}
 	}
 	in.registerExtensions()
+	in.wrapRegistryProtocol(nil)
 	in.awaitRules()
 	return in, nil
 }
@@ -153,32 +148,18 @@ func newInstalled(tracer *tracing.Tracer, cfg config) (*Installed, error) {
 	}
 	private.Library.IsKnownOrWarn(tracer.Client().Logger())
 	in.earlyReferences = watchEarlyClients(tracer.Client())
-	// dubbo-go's signal handler calls os.Exit, so deferred functions of the program may not run. With
-	// registry-type "all", it removes only one of the two registrations.
+	if private.HasExports() {
+		in.reportBypass(errEarlyServer)
+	}
+	// dubbo-go's signal handler would stop its servers before the other parts of the process.
 	graceful_shutdown.Init(append(cfg.shutdownOptions, graceful_shutdown.WithoutInternalSignal(), in.captureShutdownConfig)...)
-	in.callbacksDone = workaround.SkipLoaderCallback(tracer.Client().Logger())
-	in.metadataWriter = workaround.RetryMetadataWrites(tracer.Client())
+	in.metadataWriter = workaround.RetryMetadataWrites(tracer.Client(), in.isInOutage)
 	workaround.ReadBackMetadata()
 	lostcontext.Of(tracer.Client()).AddServer(lostcontext.Server{HasRequest: isIncomingCall, Decisions: decisionsInAttachments})
 	tracer.Client().OnShutdown(stopphase.Deregister, "dubbo-go probes", in.failProbes)
 	tracer.Client().OnShutdown(sdk.StopRPC, "dubbo-go", in.stop)
 	in.watchListeners()
 	return in, nil
-}
-
-// interceptRegistry puts the SDK between dubbo-go and a registry that dubbo-go has not connected to yet.
-func (in *Installed) interceptRegistry(r Registry, opts []registry.Option) error {
-	n, err := r.createPooledClient(in, opts)
-	if err != nil {
-		return fmt.Errorf("rpc: registry %s: %w", r.Address, err)
-	}
-	in.mu.Lock()
-	defer in.mu.Unlock()
-	in.namingClients, in.controlledRegistries = append(in.namingClients, n), append(in.controlledRegistries, r)
-	if in.registrationBlockedErr != nil {
-		n.Refuse(in.registrationBlockedErr)
-	}
-	return nil
 }
 
 // awaitRules waits a limited time for the rules, so that the first registration already follows
@@ -201,10 +182,6 @@ func (in *Installed) registerExtensions() {
 	in.routers.wrapRouterFactories()
 	in.routers.installShortcut(in.useRoutingShortcut)
 	extension.SetFilter(clientFilterName, func() filter.Filter { return &clientFilter{tracer: in.tracer} })
-	extension.SetFilter(clientShutdownName, func() filter.Filter {
-		next, _ := extension.GetFilter(constant.GracefulShutdownConsumerFilterKey)
-		return &clientFilter{tracer: in.tracer, next: next}
-	})
 	extension.SetFilter(providerFilterName, func() filter.Filter { return newProviderFilter(in.tracer, &in.runningHandlers) })
 	extension.SetFilter(handlerFilterName, func() filter.Filter { return &handlerFilter{tracer: in.tracer} })
 	extension.SetFilter(healthFilterName, func() filter.Filter { return &healthFilter{isStopping: &in.isStopping} })
@@ -212,7 +189,7 @@ func (in *Installed) registerExtensions() {
 	extension.SetLoadbalance(constant.LoadBalanceKeyConsistentHashing, func() loadbalance.LoadBalance { return hash })
 	tags := workaround.TagSource(in.routers.classifier.tagOf)
 	extension.SetProtocol(protocolwrapper.FILTER, func() base.Protocol {
-		return listenerProtocol{tags.RestoreInProtocol(workaround.NewConnectionClosingProtocol(in.reportLoss)), in}
+		return listenerProtocol{tags.RestoreInProtocol(workaround.AwaitReplies(protocolwrapper.GetProtocol())), in}
 	})
 	extension.SetConfigPostProcessor(extensionName, in)
 	names := workaround.NewMapping(extension.GetGlobalServiceNameMapping(), in.tracer.Client())
@@ -238,19 +215,8 @@ func (in *Installed) registerExtensions() {
 
 // PostProcessReferenceConfig implements dubbo-go's config.ConfigPostProcessor.
 func (in *Installed) PostProcessReferenceConfig(url *common.URL) {
-	in.checkReference(url)
 	in.adoptShutdownSettings(url)
-	url.SetParam(constant.ReferenceFilterKey, clientFilters(url.GetParam(constant.ReferenceFilterKey, "")))
-}
-
-// clientFilters adds the client filter at the front of a list of filters. dubbo-go's shutdown
-// filter is the first in the list unless the program configures another order. It then runs inside
-// the client filter, see [peer].
-func clientFilters(list string) string {
-	if rest, found := strings.CutPrefix(list+",", constant.GracefulShutdownConsumerFilterKey+","); found {
-		return joinFilterNames(clientShutdownName, strings.TrimSuffix(rest, ","))
-	}
-	return joinFilterNames(clientFilterName, list)
+	url.SetParam(constant.ReferenceFilterKey, joinFilterNames(clientFilterName, url.GetParam(constant.ReferenceFilterKey, "")))
 }
 
 // builtinServices are the services that dubbo-go offers in addition to the program's own. Their calls
@@ -295,7 +261,7 @@ func (in *Installed) PostProcessServiceConfig(url *common.URL) {
 	in.tracer.Client().Recheck()
 	if in.exportedServices.Add(1) == 1 {
 		in.warnOfShortStopLimit()
-		time.AfterFunc(registrationDeadline, in.logIfRegistrationBypassed)
+		time.AfterFunc(registrationDeadline, in.checkRegistration)
 	}
 }
 
@@ -315,57 +281,11 @@ func (in *Installed) checkApplicationName(application, service string) {
 	err := fmt.Errorf("%w: dubbo-go's application name is %q, but the SDK's service name is %q", sdk.ErrServiceNames, application, service)
 	in.mu.Lock()
 	in.registrationBlockedErr = err
-	for _, n := range in.namingClients {
-		n.Refuse(err)
+	for _, c := range in.connections {
+		c.naming.Refuse(err)
 	}
 	in.mu.Unlock()
 	in.tracer.Client().Logger().Error("bluegreen: refusing to register", "error", err)
-}
-
-// registrationDeadline is the time after the first export within which a registration must have passed
-// through the SDK's naming client.
-const registrationDeadline = 10 * time.Second
-
-func (in *Installed) logIfRegistrationBypassed() {
-	if in.isInTest && in.isStopping.Load() {
-		return
-	}
-	if in.metadataWriter.IsWriting() {
-		time.AfterFunc(registrationDeadline, in.logIfRegistrationBypassed)
-		return
-	}
-	if err := in.Verify(); err != nil && in.registrations.listeners.Failure() == nil { // that failure is in the log already
-		in.tracer.Client().Logger().Error("bluegreen: " + err.Error())
-		in.tracer.Client().Recheck()
-	}
-}
-
-// Verify checks that the SDK controls the registrations of this process. It returns nil if the
-// process offers no services.
-//
-// It returns [ErrNotOwned] if no registration has passed through the SDK; the error names the
-// registries that dubbo-go uses instead. It returns [ErrSimplified] if a registry drops the SDK's
-// keys, and another error if a server cannot listen.
-//
-// dubbo-go registers a moment after the server starts to listen, and Verify returns an error until
-// then: repeat the call for some seconds. If the error remains, a release cannot drain this
-// process.
-func (in *Installed) Verify() error {
-	if in.exportedServices.Load() == 0 {
-		return nil
-	}
-	if err := in.registrations.listeners.Failure(); err != nil {
-		return err
-	}
-	for _, n := range in.Naming() {
-		if n.Status().Writes > 0 {
-			return nil
-		}
-	}
-	if err := in.rejectSimplifiedRegistry(); err != nil {
-		return err
-	}
-	return in.registryBypassedError(registriesInUse())
 }
 
 // blockers implements sdk.Part for the routers and for the control of registrations.
@@ -387,14 +307,11 @@ func (in *Installed) blockers(ch *sdk.Channel) []string {
 func (in *Installed) Naming() []*registry.Naming {
 	in.mu.Lock()
 	defer in.mu.Unlock()
-	return slices.Clip(in.namingClients)
-}
-
-// registries returns the registries that the SDK controls.
-func (in *Installed) registries() []Registry {
-	in.mu.Lock()
-	defer in.mu.Unlock()
-	return slices.Clip(in.controlledRegistries)
+	var all []*registry.Naming
+	for _, c := range in.connections {
+		all = append(all, c.naming)
+	}
+	return all
 }
 
 // providerWeight returns the provider's weight as dubbo-go writes it. It returns "" before the first

@@ -41,6 +41,7 @@ func (i *interceptor) Invoke(ctx context.Context, next base.Invoker, inv base.In
 	inv.SetAttribute(callAttributeKey, c)
 	wrapReplyCallback(c, inv)
 	b := beginBroadcast(next, inv)
+	ctx, stream := watchStream(ctx, inv)
 	res := workaround.Invoke(ctx, next, inv)
 	if b != nil {
 		b.sendCopy(ctx, i.tracer.Client(), c, next, inv)
@@ -51,7 +52,7 @@ func (i *interceptor) Invoke(ctx context.Context, next base.Invoker, inv base.In
 			res.SetError(err)
 		}
 	}
-	goesOn = workaround.TrackStream(ctx, c, res)
+	goesOn = stream.holdCall(c, res)
 	return res
 }
 

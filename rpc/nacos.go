@@ -14,23 +14,16 @@ import (
 	"dubbo.apache.org/dubbo-go/v3/common"
 	"dubbo.apache.org/dubbo-go/v3/common/constant"
 	dubbonacos "dubbo.apache.org/dubbo-go/v3/remoting/nacos"
-	gostnacos "github.com/dubbogo/gost/database/kv/nacos"
-	"github.com/nacos-group/nacos-sdk-go/v2/clients"
 	nacosconstant "github.com/nacos-group/nacos-sdk-go/v2/common/constant"
-	"github.com/nacos-group/nacos-sdk-go/v2/vo"
 
-	"github.com/bluegreen-go/bluegreen/internal/nacos/nacosprobe"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/nacostls"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
 	"github.com/bluegreen-go/bluegreen/internal/wait/pause"
-	"github.com/bluegreen-go/bluegreen/registry"
-	"github.com/bluegreen-go/bluegreen/rpc/internal/workaround"
-	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 // Registry describes a Nacos registry that dubbo-go uses. Address and Namespace must be exactly the
-// values in dubbo-go's configuration; only the scheme before the address may differ. dubbo-go uses
-// them to find the connection that Install creates. The other fields configure this connection, and
+// values in dubbo-go's configuration; only the scheme before the address may differ. The adapter uses
+// them to give dubbo-go the connection that Install creates. The other fields configure this connection, and
 // dubbo-go's own settings for it have no effect.
 //
 // The printed form of a Registry contains no secrets.
@@ -51,61 +44,6 @@ type Registry struct {
 	CacheDir, LogDir string // "": below the user's cache directory
 }
 
-// poolPrefix is the prefix of the names under which dubbo-go pools the connections of registries.
-const poolPrefix = constant.RegistryConfigPrefix + "-" + constant.NacosKey + "-"
-
-// createPooledClient creates the SDK's naming client and stores it in the pool, where dubbo-go looks for its own
-// client.
-func (r Registry) createPooledClient(in *Installed, opts []registry.Option) (*registry.Naming, error) {
-	address, err := r.address()
-	if err != nil {
-		return nil, err
-	}
-	servers, cfg, err := r.config(address)
-	if err != nil {
-		return nil, err
-	}
-	client := in.tracer.Client()
-	if err := awaitAddressServer(client.Logger(), func() error { return naming.CheckEndpoint(servers, cfg) }); err != nil {
-		return nil, err
-	}
-	// dubbo-go looks for its client in the pool under the name "dubbo.registries-nacos-", followed by
-	// the address and the namespace, and uses what it finds. If the name differs, dubbo-go creates a
-	// client of its own without an error, and registers this process as enabled; Installed.Verify
-	// detects that. User, password and timeout are not part of the name, so those of this client
-	// apply.
-	entry, err := gostnacos.NewNacosNamingClient(r.poolKey(), true, servers, cfg)
-	if err != nil {
-		return nil, err
-	}
-	plain := entry.Client()
-	own := plain
-	if in.isInTest { // the next test must not get the subscriptions and the lists of this one
-		if own, err = clients.NewNamingClient(vo.NacosClientParam{ClientConfig: &cfg, ServerConfigs: servers}); err != nil {
-			return nil, err
-		}
-		in.onUninstall(own.CloseClient)
-	}
-	in.onUninstall(func() { entry.SetClient(plain) })
-	naming.StopCacheFiles(own)
-	inner := naming.ExposeRefusals(own)
-	reader := registry.WithReader(func() (registry.Reader, error) {
-		c, err := naming.Open(servers, cfg)
-		if err == nil {
-			c.ReconnectOnlyWhenPeerConnected(func() bool { return naming.IsConnected(inner) })
-		}
-		return c, err
-	})
-	probe := nacosprobe.New(nacosprobe.Target{Servers: servers, TLS: cfg.TLSCfg, Username: cfg.Username, Password: cfg.Password})
-	client.OnShutdown(sdk.StopClients, "registry "+r.Address, func(context.Context) error { probe.Close(); return nil })
-	owner := registry.Decorate(diagnosingClient{inner, r.Address, probe}, client, append([]registry.Option{registry.WithServers(servers, cfg), reader}, opts...)...)
-	entry.SetClient(workaround.HideOutages(workaround.RereadMetadata(namingClient{
-		Naming: owner, classifier: &in.routers.classifier, rejectSimplifiedRegistry: in.rejectSimplifiedRegistry, weight: in.providerWeight,
-		queue: &in.registrations,
-	}, r.poolKey()), client.Logger()))
-	return owner, nil
-}
-
 // addressServerTimeout is the maximum time for which a process waits for its address server.
 const addressServerTimeout = 2 * time.Minute
 
@@ -124,13 +62,23 @@ func awaitAddressServer(log *slog.Logger, check func() error) error {
 	return err
 }
 
-// poolKey returns the name of the registry's connection in the pool.
-func (r Registry) poolKey() string {
-	address, err := r.address()
-	if err != nil {
-		address = r.Address
-	}
-	return poolPrefix + address + r.Namespace
+// isSame reports whether two registries have the same address and namespace.
+func (r Registry) isSame(other Registry) bool {
+	own, _ := r.address() // an invalid address gets no connection
+	others, _ := other.address()
+	return own == others && r.Namespace == other.Namespace
+}
+
+// url returns the URL that dubbo-go has for the registry if its configuration has the same settings.
+func (r Registry) url() *common.URL {
+	url := common.NewURLWithOptions(
+		common.WithUsername(r.Username), common.WithPassword(r.Password),
+		common.WithParamsValue(constant.ClientNameKey, extensionName),
+		common.WithParamsValue(constant.RegistryNamespaceKey, r.Namespace),
+		common.WithParamsValue(constant.NacosEndpoint, r.Endpoint),
+	)
+	url.Location, _ = r.address() // [Installed.connect] returns the error
+	return url
 }
 
 // address returns the address without the scheme, as dubbo-go uses it.

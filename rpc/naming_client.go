@@ -24,6 +24,7 @@ type namingClient struct {
 	// weight returns the provider's weight as dubbo-go writes it into the metadata of interfaces.
 	weight func() string
 	queue  *registrationQueue
+	bypass *bypassCheck
 }
 
 // Subscribe subscribes to a service. It stores the service, colour and lane of the instances before
@@ -89,6 +90,9 @@ func (c namingClient) withWeight(param vo.BatchRegisterInstanceParam) vo.BatchRe
 
 // SelectAllInstances returns the instances of a service. It stores their service, colour and lane.
 func (c namingClient) SelectAllInstances(param vo.SelectAllInstancesParam) ([]model.Instance, error) {
+	if c.bypass.receive(param.ServiceName) {
+		return nil, nil
+	}
 	list, err := c.Naming.SelectAllInstances(param)
 	if err != nil {
 		return nil, err

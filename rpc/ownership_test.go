@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -192,6 +193,32 @@ func TestEachTestServesAndCallsThroughItsOwnApp(t *testing.T) {
 				return err
 			})
 		})
+	}
+}
+
+// The built-in service of this test starts slowly, when the server already answers calls.
+func TestStopOfATestWaitsForItsStartingServer(t *testing.T) {
+	tier.Processes(t)
+	if !isInOwnProcess(t) {
+		return
+	}
+	var hasEnded atomic.Bool
+	hasBegun := make(chan struct{})
+	server.SetProviderServices(&server.InternalService{Name: "slow", Init: func(*server.ServiceOptions) (*server.ServiceDefinition, bool) {
+		close(hasBegun)
+		time.Sleep(300 * time.Millisecond) // a stop that does not wait is faster
+		hasEnded.Store(true)
+		return nil, false
+	}})
+	app := startApp(t, "order", bluegreen.WithSource(must(sdk.NewMemorySource())))
+	provider := must(newInstance("order", freePort()).NewServer())
+	if err := provider.RegisterService(&Palette{}, server.WithInterface("shop.Palette"), server.WithSerialization(constant.Hessian2Serialization)); err != nil {
+		t.Fatal(err)
+	}
+	go func() { _ = app.Serve(provider.Serve) }() // startApp checks the result
+	<-hasBegun
+	if err := app.Stop(); err != nil || !hasEnded.Load() {
+		t.Errorf("the stop has returned %v, and the server has started: %t; want no error, after the start", err, hasEnded.Load())
 	}
 }
 

@@ -252,46 +252,6 @@ func TestCallAfterTheRequestIsCounted(t *testing.T) {
 	}
 }
 
-func TestFilterList(t *testing.T) {
-	for list, want := range map[string]string{
-		"":               "bluegreenClient",
-		"cshutdown":      "bluegreenClientShutdown", // dubbo-go's default
-		"cshutdown,echo": "bluegreenClientShutdown,echo",
-		"echo":           "bluegreenClient,echo",
-		"echo,cshutdown": "bluegreenClient,echo,cshutdown",
-	} {
-		if got := clientFilters(list); got != want {
-			t.Errorf("clientFilters(%q) = %q, want %q", list, got, want)
-		}
-	}
-}
-
-// markingFilter is a filter that marks requests and responses.
-type markingFilter struct{}
-
-func (markingFilter) Invoke(ctx context.Context, invoker base.Invoker, inv base.Invocation) result.Result {
-	inv.SetAttachment("mark", "there")
-	return invoker.Invoke(ctx, inv)
-}
-
-func (markingFilter) OnResponse(_ context.Context, res result.Result, _ base.Invoker, _ base.Invocation) result.Result {
-	res.AddAttachment("mark", "back")
-	return res
-}
-
-func TestFilterRunsTheNextOne(t *testing.T) {
-	p := newCallPath(t, sdk.Identity{Service: "gateway"}, checkoutChannel(sdk.UseOther))
-	f := &clientFilter{tracer: p.tracer, next: markingFilter{}}
-	decided, _ := p.tracer.Start(t.Context(), nil)
-	for name, ctx := range map[string]context.Context{"decided": decided, "not decided": t.Context()} {
-		inv := newInvocation()
-		res := f.OnResponse(ctx, f.Invoke(ctx, p.instances[0], inv), p.instances[0], inv)
-		if there, _ := inv.GetAttachment("mark"); there != "there" || res.Attachment("mark", nil) != "back" {
-			t.Errorf("%s: the next filter was not run: %q, %v", name, there, res.Attachments())
-		}
-	}
-}
-
 // An older provider could not read the mark, and one without the SDK could pass it on.
 func TestSDKCallerSuffixIsSentOnlyToSupportingProviders(t *testing.T) {
 	p := newCallPath(t, sdk.Identity{Service: "gateway"}, checkoutChannel(sdk.UseOther))

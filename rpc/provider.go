@@ -18,6 +18,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/report/outcome"
 	"github.com/bluegreen-go/bluegreen/internal/request/healthcheck"
 	"github.com/bluegreen-go/bluegreen/internal/request/lostcontext"
+	"github.com/bluegreen-go/bluegreen/rpc/internal/workaround"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
@@ -67,6 +68,9 @@ func (f *providerFilter) Invoke(ctx context.Context, invoker base.Invoker, inv b
 		call.recordError(res)
 		caller := stateOfCaller(ctx, deadline)
 		r := resultForCaller(res, call.handlerResult(), caller)
+		if r.Code == codeOfLimiters && r.IsOuter && hasLimiter(invoker.GetURL()) {
+			r.Code, r.Cause = "", causeRefused
+		}
 		r.IsCanceled, r.IsRetry = caller == callerCanceled, inv.GetAttachmentInterface(copyKey) != nil
 		if !r.Failed && trail.Root() && caller == callerWaits {
 			refusal := checkReply(res)
@@ -197,8 +201,10 @@ func (f *handlerFilter) Invoke(ctx context.Context, invoker base.Invoker, inv ba
 	}
 	ended := tracing.Result{Failed: true, Cause: outcome.Panic} // stays if the handler panics
 	defer func() { call.setHandlerResult(ended) }()
-	res := invoker.Invoke(f.tracer.Reattach(ctx, call.trail), inv)
-	ended = resultOf(res)
+	res, hasPanicked := workaround.InvokeHandler(f.tracer.Reattach(ctx, call.trail), invoker, inv)
+	if ended = resultOf(res); hasPanicked {
+		ended.Cause = outcome.Panic
+	}
 	call.recordError(res)
 	return res
 }

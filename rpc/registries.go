@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"dubbo.apache.org/dubbo-go/v3/common"
 	"dubbo.apache.org/dubbo-go/v3/common/constant"
@@ -18,7 +17,6 @@ type usedRegistry struct {
 	id           string // in dubbo-go's configuration
 	address      string
 	namespace    string
-	poolKey      string // the name of its connection in the pool
 	isSimplified bool
 }
 
@@ -31,37 +29,28 @@ func (u usedRegistry) String() string {
 	if u.id != "" {
 		text += fmt.Sprintf(" (registry %q)", u.id)
 	}
-	if own := poolPrefix + u.address; !strings.HasPrefix(u.poolKey, own) {
-		text += fmt.Sprintf(" with parameter %s set to %q", constant.ClientNameKey, strings.TrimSuffix(u.poolKey, u.namespace))
-	}
 	return text
 }
 
-// registriesInUse returns the Nacos registries that dubbo-go has created so far.
-func registriesInUse() []usedRegistry {
-	known, ok := protocol.GetProtocol().(interface {
-		GetRegistries() []dubboregistry.Registry
-	})
-	if !ok {
-		return nil
+// usedRegistryAt returns the registry that a URL of dubbo-go describes.
+func usedRegistryAt(url *common.URL) usedRegistry {
+	return usedRegistry{
+		id: url.GetParam(constant.RegistryIdKey, ""), address: url.Location,
+		namespace:    url.GetParam(constant.RegistryNamespaceKey, ""),
+		isSimplified: url.GetParamBool(constant.RegistrySimplifiedKey, false),
 	}
-	var uses []usedRegistry
-	for _, r := range known.GetRegistries() {
-		url := r.GetURL()
-		if url == nil || url.GetParam(constant.RegistryKey, "") != constant.NacosKey {
-			continue
-		}
-		u := usedRegistry{
-			id: url.GetParam(constant.RegistryIdKey, ""), address: url.Location,
-			namespace:    url.GetParam(constant.RegistryNamespaceKey, ""),
-			isSimplified: url.GetParamBool(constant.RegistrySimplifiedKey, false),
-		}
-		u.poolKey = url.GetParam(constant.ClientNameKey, "") + u.namespace
-		if !slices.Contains(uses, u) {
-			uses = append(uses, u)
-		}
+}
+
+func isNacos(url *common.URL) bool {
+	return url != nil && url.GetParam(constant.RegistryKey, "") == constant.NacosKey
+}
+
+// dubboRegistries returns the registries that dubbo-go has created so far.
+func dubboRegistries() []dubboregistry.Registry {
+	if known, ok := protocol.GetProtocol().(dubboregistry.RegistryFactory); ok {
+		return known.GetRegistries()
 	}
-	return uses
+	return nil
 }
 
 // configuredRegistries returns the Nacos registries in the configuration of a reference.
@@ -73,11 +62,7 @@ func configuredRegistries(url *common.URL) (uses []usedRegistry) {
 		if r == nil || r.Protocol != constant.NacosKey || r.Address == "" || r.Address == constant.NotAvailable {
 			continue
 		}
-		name := r.Params[constant.ClientNameKey]
-		if name == "" {
-			name = poolPrefix + r.Address
-		}
-		uses = append(uses, usedRegistry{id: id, address: r.Address, namespace: r.Namespace, poolKey: name + r.Namespace, isSimplified: r.Simplified})
+		uses = append(uses, usedRegistry{id: id, address: r.Address, namespace: r.Namespace, isSimplified: r.Simplified})
 	}
 	return uses
 }
@@ -85,54 +70,17 @@ func configuredRegistries(url *common.URL) (uses []usedRegistry) {
 // rejectSimplifiedRegistry returns [ErrSimplified] if dubbo-go registers only its own parameters. It also
 // logs the error, once, because dubbo-go does not log the reason for a failed registration.
 func (in *Installed) rejectSimplifiedRegistry() error {
-	for _, u := range registriesInUse() {
-		if u.isSimplified {
+	for _, r := range dubboRegistries() {
+		if !isNacos(r.GetURL()) {
+			continue
+		}
+		if u := usedRegistryAt(r.GetURL()); u.isSimplified {
 			err := fmt.Errorf("%w: %s", ErrSimplified, u)
-			if in.routers.classifier.isNewWarning("simplified", u.poolKey) {
+			if in.routers.classifier.isNewWarning("simplified", u.String()) {
 				in.tracer.Client().Logger().Error("bluegreen: refusing to register", "error", err)
 			}
 			return err
 		}
 	}
 	return nil
-}
-
-// controlsRegistry reports whether the SDK has created the connection of a registry.
-func (in *Installed) controlsRegistry(u usedRegistry) bool {
-	return slices.ContainsFunc(in.registries(), func(r Registry) bool { return r.poolKey() == u.poolKey })
-}
-
-// registryBypassedError returns [ErrNotOwned] with the registries that dubbo-go uses and those given to Install.
-func (in *Installed) registryBypassedError(uses []usedRegistry) error {
-	var used, given []string
-	for _, u := range uses {
-		if !in.controlsRegistry(u) {
-			used = append(used, u.String())
-		}
-	}
-	if len(used) == 0 {
-		return ErrNotOwned
-	}
-	for _, r := range in.registries() {
-		given = append(given, usedRegistry{address: r.Address, namespace: r.Namespace, poolKey: r.poolKey()}.String())
-	}
-	return fmt.Errorf("%w: dubbo-go uses %s, but Install got %s", ErrNotOwned, strings.Join(used, ", "), strings.Join(given, ", "))
-}
-
-// checkReference logs an error for a registry without the SDK, and a warning for the setting
-// provided-by, once each. It does not reject the reference.
-func (in *Installed) checkReference(url *common.URL) {
-	log, iface := in.tracer.Client().Logger(), url.GetParam(constant.InterfaceKey, "")
-	registries, _ := url.GetAttribute(constant.RegistriesConfigKey)
-	configs, _ := registries.(map[string]*global.RegistryConfig)
-	for _, u := range configuredRegistries(url) {
-		if !in.discoversRegistries && !in.controlsRegistry(u) && in.routers.classifier.isNewWarning("not owned", u.poolKey) {
-			log.Error("bluegreen: " + in.registryBypassedError([]usedRegistry{u}).Error())
-		}
-		by := configs[u.id].RegistryType
-		if names := url.GetParam(constant.ProvidedBy, ""); names != "" && by != constant.RegistryTypeInterface && in.routers.classifier.isNewWarning("provided-by", iface) {
-			log.Warn("bluegreen: dubbo-go v3.3.2 never subscribes to applications named by provided-by; remove that setting",
-				"interface", iface, "provided-by", names, "registry", u.id)
-		}
-	}
 }

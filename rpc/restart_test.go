@@ -1,6 +1,8 @@
 package rpc_test
 
 import (
+	"fmt"
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -41,7 +43,8 @@ func TestApplicationRestartsWithoutNacos(t *testing.T) {
 	eventually.True(t, "a new caller finds the process", func() bool { return repliesByColor(fresh.Call("x.order", "", 10, 1)).Blue > 0 })
 }
 
-// A new host has no copy of the mapping. Its process waits for Nacos, and can stop meanwhile.
+// A new host has no copy of the mapping. Its process waits for Nacos, and can stop meanwhile. All nodes share the cache
+// of dubbo-go next to their program, so no other test may have this interface.
 func TestNewApplicationWaitsForNacos(t *testing.T) {
 	tier.Processes(t)
 	t.Parallel()
@@ -49,13 +52,17 @@ func TestNewApplicationWaitsForNacos(t *testing.T) {
 	w.registrationMode = dubbotest.Application
 	w.nacosServer.Refuse(true)
 	defer w.nacosServer.Refuse(false)
-	blue := dubbotest.Spawn(t, w.config("order", "blue"))
-	green := dubbotest.Spawn(t, w.config("order", "green"))
+	app := fmt.Sprint("newcomer", os.Getpid())
+	blue := dubbotest.Spawn(t, w.config(app, "blue"))
+	green := dubbotest.Spawn(t, w.config(app, "green"))
 	awaitPendingMetadata(t, blue)
 	awaitPendingMetadata(t, green)
 	green.Stop()
+	if !strings.Contains(green.Log(), dubbotest.ShutdownCallbackLine) {
+		t.Error("the stop has not reached the callbacks of dubbo-go")
+	}
 	w.nacosServer.Refuse(false)
-	awaitReachable(t, w.start("gateway", "", "x.order"), "x.order")
+	awaitReachable(t, w.start("gateway", "", "x."+app), "x."+app)
 }
 
 func awaitPendingMetadata(t *testing.T, n *dubbotest.Node) {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"strconv"
+	"strings"
 	"time"
 
 	"dubbo.apache.org/dubbo-go/v3/common"
@@ -14,7 +15,6 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/internal/report/outcome"
 	"github.com/bluegreen-go/bluegreen/internal/request/encodable"
-	"github.com/bluegreen-go/bluegreen/rpc/internal/workaround"
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
@@ -24,6 +24,18 @@ const (
 	causeRefused    = "refused"
 	causeTimeout    = "deadline_exceeded" // the name of triple's code
 )
+
+// codeOfLimiters is the code with which dubbo-go's limiters refuse a call.
+const codeOfLimiters = "unavailable"
+
+// hasLimiter reports whether a service or one of its methods has a limit for its calls.
+func hasLimiter(service *common.URL) (has bool) {
+	service.RangeParams(func(key, value string) bool {
+		has = value != "" && (key == constant.TPSLimiterKey || strings.HasSuffix(key, constant.ExecuteLimitKey))
+		return !has
+	})
+	return has
+}
 
 // resultOf returns how a handler or a filter has ended. Every error is a failure. Only the errors of triple have
 // a code.
@@ -38,8 +50,6 @@ func resultOf(res result.Result) tracing.Result {
 		r.Code = coded.Code().String()
 	}
 	switch exception, isException := errors.AsType[javaException](err); {
-	case workaround.IsRecoveredPanic(err):
-		r.Cause = outcome.Panic
 	case hasCode && coded.Code() != triple.CodeBizError: // dubbo-go gives that code to each error without one
 		r.Cause = r.Code
 	case isException:
@@ -51,7 +61,7 @@ func resultOf(res result.Result) tracing.Result {
 // resultOfAttempt returns how an attempt has ended for its caller.
 func resultOfAttempt(ctx context.Context, res result.Result) tracing.Result {
 	r := resultOf(res)
-	if r.Failed && outcome.IsCanceled(ctx) { // the dubbo protocol ignores the context, so its errors are real ones
+	if r.Failed && outcome.IsCanceled(ctx) { // the call may have failed before it was cancelled
 		err := res.Error()
 		r.IsCanceled = triple.CodeOf(err) == triple.CodeCanceled || errors.Is(err, context.Canceled) || errors.Is(err, context.Cause(ctx))
 	}
@@ -126,7 +136,7 @@ func resultForCaller(res result.Result, handler handlerResult, caller callerStat
 		r.Cause = outcome.Panic
 	case r.Failed && caller == callerCanceled:
 		r = tracing.Result{Code: outcome.Cancellation}
-	case !r.Failed && !handler.hasEnded && isEmpty: // dubbo-go's limiters answer with neither a value nor an error
+	case !r.Failed && !handler.hasEnded && isEmpty: // a filter has answered with neither a value nor an error
 		r = tracing.Result{Failed: true, Cause: causeRefused}
 	}
 	if r.Failed && handler.Failed { // earlier versions count this failure too, under the handler's code

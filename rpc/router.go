@@ -190,8 +190,8 @@ func (r *colorRouter) Route(invokers []base.Invoker, consumer *common.URL, inv b
 		writeDecisions(r.factory.tracer, c.Trail(), invokers[0].GetURL(), inv)
 	}
 	if len(left) == 0 && r.hasFixedList {
-		// The router above saw more instances in this group a moment ago. dubbo-go panics when it
-		// reports that the list of a group is empty.
+		// The router above saw more instances in this group a moment ago. An empty list would fail
+		// the call.
 		return invokers
 	}
 	return left

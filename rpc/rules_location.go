@@ -59,7 +59,7 @@ const (
 )
 
 func compareRegistries(a, b knownRegistry) int {
-	return cmp.Or(cmp.Compare(a.use, b.use), cmp.Compare(a.id, b.id), cmp.Compare(a.poolKey(), b.poolKey()))
+	return cmp.Or(cmp.Compare(a.use, b.use), cmp.Compare(a.id, b.id), cmp.Compare(a.Address, b.Address), cmp.Compare(a.Namespace, b.Namespace))
 }
 
 // rulesSearch has the registries that count for the location of the rules.
@@ -163,7 +163,7 @@ func (f *registryInterceptor) prepareSearch() {
 	checks.AddForStart(f.checkSearch)
 	checks.Add(f.checkProvider)
 	for _, r := range f.adapter.earlyReferences {
-		if r.RegistryURL.GetParam(constant.RegistryKey, "") == constant.NacosKey {
+		if isNacos(r.RegistryURL) {
 			checks.AfterWarmUp(func() { time.AfterFunc(registrySearchLimit, func() { f.searchInEarlyReference(r.RegistryURL) }) })
 			break
 		}
@@ -189,9 +189,6 @@ func (f *registryInterceptor) searchInEarlyReference(url *common.URL) {
 // reports, and then exports its services. Only these two can take long, and both call noticeServer.
 func (f *registryInterceptor) noticeServer() {
 	stack := make([]uintptr, 32)
-	isServe := func(function string) bool {
-		return strings.HasPrefix(function, "dubbo.apache.org/dubbo-go/v3/server.(*Server).Serve")
-	}
 	if slices.ContainsFunc(census.FunctionNames(stack[:runtime.Callers(0, stack)]), isServe) {
 		f.hasServer.Store(true)
 	}
@@ -222,7 +219,7 @@ func (f *registryInterceptor) checkSearch() error {
 // locateRules adds a registry to the search, and selects the Nacos of the rules as soon as the registries allow it.
 // The caller holds f.mu.
 func (f *registryInterceptor) locateRules(url *common.URL, add func(*common.URL) (isDue bool)) error {
-	if !f.host.NeedsNacos() {
+	if f.host == nil || !f.host.NeedsNacos() {
 		return nil
 	}
 	if !f.adapter.registrations.isAwaitingRules.Swap(true) {

@@ -68,20 +68,6 @@ func wantErrorLine(t *testing.T, n *dubbotest.Node, text string) {
 	t.Errorf("got no error with %q in the log", text)
 }
 
-func TestRefusedSettingIsLoggedBeforeTheEnd(t *testing.T) {
-	tier.Processes(t)
-	t.Parallel()
-	w := newTestRegistry(t)
-	registry := nacosRegistryYAML(w.nacosServer.Addr(), dubbotest.Interface) + ", params: {remote-client-name: mine}"
-	for _, cfg := range []dubbotest.Config{w.configFromFile("order", "blue", nil, registry), w.configFromFile("gateway", "", []string{"x.order"}, registry)} {
-		n := dubbotest.Spawn(t, cfg)
-		if n.ExitCode() == 0 {
-			t.Errorf("%s: got the exit code 0", cfg.App)
-		}
-		wantErrorLine(t, n, "remote-client-name")
-	}
-}
-
 // The public namespace is live: it has a channel, and a process of the same service.
 func TestLaterReferenceDoesNotAttractTheRules(t *testing.T) {
 	tier.Processes(t)

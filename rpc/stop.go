@@ -78,15 +78,16 @@ func (in *Installed) failProbes(context.Context) error {
 // connected callers directly. It does so only in this case: callers without the SDK then ignore the
 // address for 30 s, and miss a new process that registers there.
 //
-// In a test, stop only waits for the running calls. dubbo-go can shut down only once, and starts no server after that.
+// In a test, stop only waits for starting servers and running calls. dubbo-go can shut down only once, and starts no server after that.
 func (in *Installed) stop(ctx context.Context) error {
 	if in.isInTest {
+		awaitStartingServers(ctx)
 		return (&workaround.Shutdown{RunningHandlers: &in.runningHandlers}).AwaitHandlers(ctx)
 	}
 	if in.shutdownConfig == nil {
 		return graceful_shutdown.Shutdown(ctx)
 	}
-	s := workaround.Shutdown{Settings: in.shutdownConfig, RunningHandlers: &in.runningHandlers, CallbacksDone: in.callbacksDone, Log: in.tracer.Client().Logger()}
+	s := workaround.Shutdown{Settings: in.shutdownConfig, RunningHandlers: &in.runningHandlers, BeforeDubbo: in.metadataWriter.GiveUp, Log: in.tracer.Client().Logger()}
 	work := background.Of(in.tracer.Client())
 	s.HasBackgroundWork = func() bool { return !work.IsIdle() }
 	if err := in.checkDeregistered(ctx); err != nil {

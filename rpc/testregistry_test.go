@@ -66,7 +66,7 @@ func (w *testRegistry) start(app, color string, consume ...string) *dubbotest.No
 // launch starts a node. It waits only until the providers that the node calls are ready. Nodes
 // therefore start in parallel, and each of their commands waits until the node is ready.
 //
-// In application mode, dubbo-go v3.3.2 may not find an interface whose first provider is not yet
+// In application mode, dubbo-go v3.3.3 may not find an interface whose first provider is not yet
 // known when the caller starts.
 func (w *testRegistry) launch(cfg dubbotest.Config) *dubbotest.Node {
 	w.t.Helper()

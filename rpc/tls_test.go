@@ -35,7 +35,7 @@ func (w *testRegistry) configWithTLS(address, ca, cert, key, color string) dubbo
 	return cfg
 }
 
-// dubbo-go v3.3.2 does not support TLS for its registries. The connection that the SDK creates
+// dubbo-go v3.3.3 does not support TLS for its registries. The connection that the SDK creates
 // does, and dubbo-go uses it.
 func TestRegistryOverTLS(t *testing.T) {
 	tier.Processes(t)

@@ -18,8 +18,6 @@ import (
 	"dubbo.apache.org/dubbo-go/v3/protocol/base"
 	"dubbo.apache.org/dubbo-go/v3/protocol/protocolwrapper"
 	"dubbo.apache.org/dubbo-go/v3/protocol/result"
-	dubboregistry "dubbo.apache.org/dubbo-go/v3/registry"
-	"dubbo.apache.org/dubbo-go/v3/registry/protocol"
 
 	"github.com/bluegreen-go/bluegreen/rpc/internal/private"
 )
@@ -55,7 +53,7 @@ func (in *Installed) uninstall() {
 	for _, step := range slices.Backward(steps) {
 		step()
 	}
-	if len(in.registries()) > 0 {
+	if len(in.Naming()) > 0 {
 		forgetRegistries()
 	}
 }
@@ -63,16 +61,12 @@ func (in *Installed) uninstall() {
 // forgetRegistries drops dubbo-go's registries and the services that it has published there. dubbo-go would register
 // each later server in all of them.
 func forgetRegistries() {
-	registries, _ := protocol.GetProtocol().(dubboregistry.RegistryFactory)
-	if registries == nil {
-		return
-	}
-	for _, r := range registries.GetRegistries() {
+	for _, r := range dubboRegistries() {
 		if published := metadata.GetMetadataInfo(r.GetURL().GetParam(constant.RegistryIdKey, constant.DefaultKey)); published != nil {
 			published.ReplaceExportedServices(nil)
 		}
 	}
-	private.ClearRegistries(protocol.GetProtocol())
+	private.ClearRegistries()
 }
 
 // saveExtensions returns a function that restores the parts of dubbo-go that an adapter replaces. The SDK's filters stay

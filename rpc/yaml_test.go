@@ -101,7 +101,7 @@ func TestDrainedProcessFromConfigFileRegistersDisabled(t *testing.T) {
 	}
 }
 
-// The callback of dubbo.Load would block the stop until its limit, and all later callbacks with it.
+// The callback of dubbo.Load must not block the stop, and all later callbacks with it.
 func TestStopAfterLoadRunsAllCallbacks(t *testing.T) {
 	tier.Processes(t)
 	t.Parallel()

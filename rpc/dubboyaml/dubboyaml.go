@@ -61,11 +61,7 @@ func Registries(opts ...dubbo.LoaderConfOption) (list []rpc.Registry, err error)
 		if !e.isNacos() {
 			continue
 		}
-		r, err := e.registry()
-		if err != nil {
-			return nil, fmt.Errorf("dubboyaml: dubbo.registries.%s: %w", name, err)
-		}
-		list = append(list, r)
+		list = append(list, e.registry())
 	}
 	if len(list) == 0 {
 		return nil, ErrNoNacos
@@ -81,11 +77,8 @@ func (e registryEntry) isNacos() bool {
 	return e.Protocol == "nacos" && e.Address != "" && e.Address != "N/A"
 }
 
-func (e registryEntry) registry() (rpc.Registry, error) {
-	if name := e.Params["remote-client-name"]; name != "" {
-		return rpc.Registry{}, fmt.Errorf("params.remote-client-name is %q: Install does not support a custom connection name; remove the parameter", name)
-	}
+func (e registryEntry) registry() rpc.Registry {
 	return rpc.Registry(settings.FromConfig(&global.RegistryConfig{
 		Address: e.Address, Namespace: e.Namespace, Username: e.Username, Password: e.Password, Timeout: e.Timeout, Params: e.Params,
-	})), nil
+	}))
 }

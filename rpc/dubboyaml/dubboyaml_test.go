@@ -87,7 +87,6 @@ func TestRegistriesErrors(t *testing.T) {
 	tests := []struct{ name, yaml, want string }{
 		{"none", "dubbo:\n  application: {name: a}\n", dubboyaml.ErrNoNacos.Error()},
 		{"another one", "dubbo:\n  registries:\n    a: {protocol: zookeeper, address: 'z:1'}\n", dubboyaml.ErrNoNacos.Error()},
-		{"another name of the connection", "dubbo:\n  registries:\n    a: {protocol: nacos, address: 'a:1', params: {remote-client-name: x}}\n", "remote-client-name"},
 		{"no mapping", "dubbo:\n  registries: [a]\n", "dubbo.registries"},
 	}
 	for _, tt := range tests {

@@ -24,33 +24,47 @@ var libraryFunctions = map[string]Kind{
 // maxGoroutines limits the memory of one search to about 5 MB.
 const maxGoroutines = 10_000
 
-// findRunningLibraries returns the sorted kinds of work for which goroutines run. It returns false if there are too many to search.
-func findRunningLibraries() ([]Kind, bool) {
+// goroutines returns the functions of each distinct stack, with the innermost one first. It returns false if there
+// are too many goroutines.
+func goroutines() (stacks [][]string, ok bool) {
 	count := runtime.NumGoroutine()
 	if count > maxGoroutines {
 		return nil, false
 	}
 	const room = 256 // for goroutines that start meanwhile
 	records := make([]runtime.StackRecord, count+room)
-	count, ok := runtime.GoroutineProfile(records)
-	if !ok {
+	if count, ok = runtime.GoroutineProfile(records); !ok {
 		return nil, false
 	}
-	found, isSeen := map[Kind]bool{}, map[runtime.StackRecord]bool{}
+	isSeen := map[runtime.StackRecord]bool{}
 	for _, record := range records[:count] {
-		if isSeen[record] {
-			continue
+		if !isSeen[record] {
+			isSeen[record] = true
+			stacks = append(stacks, FunctionNames(record.Stack()))
 		}
-		isSeen[record] = true
-		for _, function := range FunctionNames(record.Stack()) {
-			for prefix, kind := range libraryFunctions {
-				if strings.HasPrefix(function, prefix) {
-					found[kind] = true
-				}
+	}
+	return stacks, true
+}
+
+// HasGoroutine reports whether the functions of a goroutine match, of which the innermost one is the first. It stops
+// the world for a moment.
+func HasGoroutine(matches func(functions []string) bool) bool {
+	stacks, _ := goroutines()
+	return slices.ContainsFunc(stacks, matches)
+}
+
+// findRunningLibraries returns the sorted kinds of work for which goroutines run. It returns false if there are too many to search.
+func findRunningLibraries() ([]Kind, bool) {
+	stacks, ok := goroutines()
+	found := map[Kind]bool{}
+	for _, function := range slices.Concat(stacks...) {
+		for prefix, kind := range libraryFunctions {
+			if strings.HasPrefix(function, prefix) {
+				found[kind] = true
 			}
 		}
 	}
-	return slices.Sorted(maps.Keys(found)), true
+	return slices.Sorted(maps.Keys(found)), ok
 }
 
 // IsRunning reports whether goroutines run for a kind of work. It stops the world for a moment.

@@ -54,6 +54,15 @@ func Unresolved(hasProvider map[Reference]bool) any {
 // ListenErrorSection is the name of the section with the reason why a server of the process does not listen.
 const ListenErrorSection = "listen error"
 
+// BypassSection is the name of the section with the reason why dubbo-go has registered the process past the SDK.
+const BypassSection = "registry bypass"
+
+// Bypass returns the value of a [BypassSection]: the text of the cause, as far as it fits into a section.
+func Bypass(cause error) any {
+	text := cause.Error()
+	return strings.ToValidUTF8(text[:min(len(text), maxBytes/2)], "") // JSON needs room for its escapes
+}
+
 // EarlyClientsSection is the name of the section that lists each [EarlyClient].
 const EarlyClientsSection = "early clients"
 

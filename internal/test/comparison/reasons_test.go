@@ -19,7 +19,7 @@ type reason struct {
 // The reasons for differences from the plain program.
 var (
 	refusesSetting = &reason{
-		situation: "`simplified`, `remote-client-name`, or another `application.name` than in `bluegreen.Start`",
+		situation: "`simplified`, or another `application.name` than in `bluegreen.Start`",
 		reference: plain, allows: outcome{providerStart: ends, providerReadiness: neverReady, callerStart: ends, callerReadiness: neverReady, firstCall: fails},
 	}
 	needsNacosSettings = &reason{
@@ -58,10 +58,6 @@ var (
 		situation: "the port of a dubbo-go provider is in use",
 		reference: plain, allows: outcome{providerReadiness: neverReady, registrations: ""},
 	}
-	stopsAfterLoad = &reason{
-		situation: "SIGTERM after `dubbo.Load`",
-		reference: plain, allows: outcome{providerStop: exits, callerStop: exits},
-	}
 	handlesSignal = &reason{
 		situation: "SIGTERM with `internal-signal: false`",
 		reference: plain, allows: outcome{providerStop: exits, callerStop: exits, callAtStop: succeeds},
@@ -75,6 +71,12 @@ var (
 		reference: plain, allows: outcome{providerStop: "exit status 1"},
 	}
 )
+
+// The reasons for differences from the last release.
+var acceptsClientName = &reason{
+	situation: "a registry of dubbo-go has the parameter `remote-client-name`",
+	reference: released, allows: outcome{providerStart: runs, providerReadiness: ready, callerStart: runs, callerReadiness: ready, firstCall: succeeds},
+}
 
 // tools/docs checks that the Chinese page has as many rows.
 func TestManualListsEachReason(t *testing.T) {

@@ -74,7 +74,7 @@ var settingRows = []row{
 		name: "read-only root", registry: "params: {nacos.logDir: logs, nacos.cacheDir: lists}", env: []string{"TMPDIR=/dev/null", "HOME=/dev/null"},
 	},
 	{name: "simplified", registry: "simplified: true", cause: "simplified", reasons: []*reason{refusesSetting}},
-	{name: "name of the client", registry: "params: {remote-client-name: mine}", cause: "remote-client-name", reasons: []*reason{refusesSetting}},
+	{name: "name of the client", registry: "params: {remote-client-name: mine}", reasons: []*reason{acceptsClientName}},
 
 	{name: "other name of the application", provider: "application: {name: shop-order}", cause: "shop-order", reasons: []*reason{refusesSetting}},
 	{name: "no name of the application", registry: byApplication, provider: "application: null"},
@@ -102,7 +102,6 @@ var settingRows = []row{
 	},
 	{name: "two protocols", provider: "protocols: {dubbo: {name: dubbo, port: '<other port>'}}", registry: byApplication}, // an ip would collide with the metadata service
 
-	{name: "stop after dubbo.Load", flags: []string{"-hangs"}, reasons: []*reason{stopsAfterLoad}},
 	{name: "settings of the stop", both: `shutdown: {timeout: 20s, step-timeout: 5s, notify-timeout: 1s, consumer-update-wait-time: 1s,
   offline-request-window-timeout: 1s, closing-invoker-expire-time: 5s, reject-handler: default}`},
 	{name: "no signal handler", both: "shutdown: {internal-signal: false}", reasons: []*reason{handlesSignal}},

@@ -1,6 +1,6 @@
 // Package dial creates dubbo-go stubs for processes without the SDK.
 //
-// If Nacos does not respond at the moment of the dial, dubbo-go v3.3.2 returns no error, but a stub
+// If Nacos does not respond at the moment of the dial, dubbo-go v3.3.3 returns no error, but a stub
 // without an invoker. Its first call crashes the process with a nil pointer. Processes with the SDK
 // do not have this problem, because package rpc waits for Nacos.
 package dial

@@ -70,10 +70,13 @@ func (n *node) callWithEnding(ctx context.Context, c command) (string, error) {
 		}
 		return n.call(ctx, c.Iface, "")
 	}
-	if c.Ending == endings.HandlerAnswersLate { // the dubbo protocol takes the attachment, and triple the deadline
-		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(withAttachment(ctx, constant.TimeoutKey, lateTimeout.String()), lateTimeout)
-		defer cancel()
+	if c.Ending == endings.HandlerAnswersLate {
+		ctx = withAttachment(ctx, constant.TimeoutKey, lateTimeout.String())
+		if !strings.HasPrefix(c.Iface, dubboProtocolPrefix) { // with the dubbo protocol, the two limits would race for the error
+			var cancel context.CancelFunc
+			ctx, cancel = context.WithTimeout(ctx, lateTimeout)
+			defer cancel()
+		}
 	}
 	if strings.HasSuffix(c.Iface, Async) { // the filter runs before the response arrives
 		return n.call(ctx, c.Iface, c.Arg)

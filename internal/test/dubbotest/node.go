@@ -20,7 +20,9 @@ import (
 	"dubbo.apache.org/dubbo-go/v3"
 	"dubbo.apache.org/dubbo-go/v3/client"
 	"dubbo.apache.org/dubbo-go/v3/common/constant"
+	"dubbo.apache.org/dubbo-go/v3/common/extension"
 	"dubbo.apache.org/dubbo-go/v3/filter/generic"
+	"dubbo.apache.org/dubbo-go/v3/graceful_shutdown"
 	dubbolog "dubbo.apache.org/dubbo-go/v3/logger"
 	"dubbo.apache.org/dubbo-go/v3/metadata"
 	"dubbo.apache.org/dubbo-go/v3/protocol"
@@ -39,6 +41,9 @@ import (
 
 // EnvNode contains the configuration of the node. If it is set, the test binary runs as a node.
 const EnvNode = "BLUEGREEN_TEST_NODE"
+
+// ShutdownCallbackLine is logged by a shutdown callback that a node adds after it has started dubbo-go.
+const ShutdownCallbackLine = "node: the shutdown callback runs"
 
 // Modes of registration.
 const (
@@ -174,15 +179,16 @@ func run(cfg Config) error {
 	if err := n.start(); err != nil {
 		return err
 	}
+	extension.AddCustomShutdownCallback(func() { fmt.Fprintln(os.Stderr, ShutdownCallbackLine) })
 	n.printAnswer(answer{}) // signals that the node is ready
 	commands := make(chan command)
 	go readCommands(commands)
 	signals := make(chan os.Signal, 1)
-	if !cfg.WithoutSDK { // otherwise dubbo-go handles the signal
-		signal.Notify(signals, syscall.SIGTERM)
-	}
 	stopped, failed := make(chan error, 1), context.Background()
-	if !cfg.WithoutSDK {
+	if cfg.WithoutSDK { // dubbo-go handles the signal, and leaves the exit to the program
+		go func() { <-graceful_shutdown.Done(); stopped <- nil }()
+	} else {
+		signal.Notify(signals, syscall.SIGTERM)
 		failed = fatal.Context(n.sdk)
 	}
 	for {
@@ -255,7 +261,7 @@ func (n *node) timeout() time.Duration {
 }
 
 // newClient returns a new client for each reference, because the references of a client share their
-// configuration in dubbo-go v3.3.2, including the protocol.
+// configuration in dubbo-go, including the protocol.
 func (n *node) newClient() (*client.Client, error) {
 	return n.instance.NewClient(client.WithClientNoCheck(), client.WithClientRetries(n.cfg.Retries), client.WithClientRequestTimeout(n.timeout()))
 }
@@ -324,17 +330,12 @@ func (n *node) serve() error {
 	return waitListening(cmp.Or(n.cfg.Port, n.cfg.DubboPort), failed)
 }
 
-// withProtocol selects the protocol of a service. WithProtocolIDs has no effect in dubbo-go v3.3.2.
-func withProtocol(protocol string) server.ServiceOption {
-	return func(o *server.ServiceOptions) { o.Service.ProtocolIDs = []string{protocol} }
-}
-
 // provide registers an interface with the protocol of its prefix.
 func (n *node) provide(srv *server.Server, iface string) error {
-	opts := append(n.cfg.Overrides.serviceOptions(), server.WithInterface(iface), withProtocol(constant.TriProtocol))
+	opts := append(n.cfg.Overrides.serviceOptions(), server.WithInterface(iface), server.WithProtocolIDs([]string{constant.TriProtocol}))
 	switch {
 	case strings.HasPrefix(iface, dubboProtocolPrefix):
-		return srv.Register(&HessianEcho{&Echo{n, iface}}, nil, append(opts, withProtocol(constant.DubboProtocol))...)
+		return srv.Register(&HessianEcho{&Echo{n, iface}}, nil, append(opts, server.WithProtocolIDs([]string{constant.DubboProtocol}))...)
 	case strings.HasPrefix(iface, tripleHessianPrefix):
 		return srv.RegisterService(&HessianEcho{&Echo{n, iface}}, append(opts, server.WithSerialization(constant.Hessian2Serialization))...)
 	}

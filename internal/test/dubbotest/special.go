@@ -19,7 +19,6 @@ type Overrides struct {
 	DirectURLs        map[string]string // URL by interface, for calls without the registry
 	ProvidedBy        string            // applications that provide the called interfaces, as a setting of the references
 	Simplified        bool              // the registry stores only dubbo-go's own parameters
-	ClientName        string            // remote-client-name of the registry
 	PreferredRegistry string            // address of the preferred registry for calls
 	MetadataAddr      string            // address of the metadata report; "" for that of the registry
 	HasFilters        bool              // it provides and calls with the filters that [Node.CallWith] needs
@@ -86,10 +85,5 @@ func (s *Overrides) registryOptions(address string) (opts []dubboregistry.Option
 	if s.Simplified {
 		opts = append(opts, dubboregistry.WithSimplified())
 	}
-	// The cluster strategy "forking" uses the timeout of the registry, or one second without it.
-	params := map[string]string{constant.TimeoutKey: "20000"}
-	if s.ClientName != "" {
-		params[constant.ClientNameKey] = s.ClientName
-	}
-	return append(opts, dubboregistry.WithParams(params))
+	return opts
 }

@@ -2,15 +2,12 @@ package dubbotest
 
 import (
 	"cmp"
-	"fmt"
-	"os"
 	"path/filepath"
 	"strconv"
 	"strings"
 
 	"dubbo.apache.org/dubbo-go/v3"
 	"dubbo.apache.org/dubbo-go/v3/client"
-	"dubbo.apache.org/dubbo-go/v3/common/extension"
 
 	"github.com/nacos-group/nacos-sdk-go/v2/common/constant"
 
@@ -27,7 +24,7 @@ type YAML struct {
 	InstallAddrs []string
 	// RulesAddr is the host:port of the Nacos with the rules; "" for that of Config.Registry.
 	RulesAddr string
-	// User and Password are for the Nacos with the rules. The file contains those of the registry.
+	// User and Password are for the Nacos with the rules, and for InstallAddrs. The file contains those of dubbo-go.
 	User, Password string
 	// CA, Cert, Key and Scheme configure TLS for all connections; "" for no TLS.
 	CA, Cert, Key, Scheme string
@@ -46,7 +43,7 @@ func (n *node) registries() (list []rpc.Registry, err error) {
 		return list, nil
 	}
 	for _, address := range y.InstallAddrs {
-		list = append(list, rpc.Registry{Address: address})
+		list = append(list, rpc.Registry{Address: address, Username: y.User, Password: y.Password})
 	}
 	if list == nil {
 		if list, err = dubboyaml.Registries(dubbo.WithBytes([]byte(y.Text))); err != nil {
@@ -79,9 +76,6 @@ func (n *node) rulesConfig() nacos.Config {
 	return cfg
 }
 
-// ShutdownCallbackLine is logged by a shutdown callback that a node adds after dubbo.Load.
-const ShutdownCallbackLine = "node: the shutdown callback runs"
-
 // startFromFile starts dubbo-go with the configuration file. The ID of a reference there is the last part of its interface.
 func (n *node) startFromFile() error {
 	for _, iface := range n.cfg.Provide {
@@ -96,7 +90,6 @@ func (n *node) startFromFile() error {
 	if err := dubbo.Load(dubbo.WithBytes([]byte(n.cfg.YAML.Text + n.shutdownYAML()))); err != nil {
 		return err
 	}
-	extension.AddCustomShutdownCallback(func() { fmt.Fprintln(os.Stderr, ShutdownCallbackLine) })
 	if len(n.cfg.Provide) == 0 {
 		return nil
 	}

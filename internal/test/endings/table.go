@@ -90,8 +90,8 @@ var table = []struct {
 	{UnknownMethod, kinds{GRPC, Kratos}, "Unimplemented", notCounted},
 	{UnknownMethod, http, "404", "rejection: 404"},
 
-	{MiddlewareRefuses, kinds{Dubbo}, GetsNothing, "outer failure: refused"},
-	{MiddlewareRefuses, slices.Concat(kinds{Triple}, tripleStreams), GetsError, "outer failure: refused"},
+	{MiddlewareRefuses, kinds{Dubbo, TripleClientStream}, GetsNothing, "outer failure: refused"},
+	{MiddlewareRefuses, kinds{Triple, TripleServerStream, TripleBidiStream}, GetsError, "outer failure: refused"},
 	{MiddlewareRefuses, grpcGo, "Unauthenticated", "rejection: Unauthenticated"},
 	{MiddlewareRefuses, kratos, "Unauthenticated", "outer rejection: Unauthenticated"},
 	{MiddlewareRefuses, http, "401", "rejection: 401"},

@@ -110,7 +110,7 @@ func callGreeterAt(ctx context.Context, url string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return greet(ctx, dialer, client.WithIDL("non-IDL")) //nolint:staticcheck // deprecated, but dubbo-go v3.3.2 needs it
+	return greet(ctx, dialer, client.WithIDL("non-IDL")) //nolint:staticcheck // deprecated, but dubbo-go v3.3.3 needs it
 }
 
 func greet(ctx context.Context, dialer *client.Client, opts ...client.ReferenceOption) (reply string, err error) {

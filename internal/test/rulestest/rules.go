@@ -100,7 +100,7 @@ func (r *Rules) publishDocument(dataID string, d interface{ Document() (string, 
 }
 
 // AwaitProvider waits until Nacos knows the application that provides an interface. Otherwise,
-// callers without the SDK in application mode may not find the provider for minutes: dubbo-go 3.3.2
+// callers without the SDK in application mode may not find the provider for minutes: dubbo-go 3.3.3
 // reads this document once and then waits for a push.
 func AwaitProvider(t testing.TB, addr, iface string) {
 	t.Helper()

@@ -2,6 +2,7 @@ package tlstest
 
 import (
 	"crypto/tls"
+	"errors"
 	"io"
 	"net"
 	"strconv"
@@ -15,12 +16,51 @@ import (
 // is 1000 higher. It returns the new HTTP port. The ports are closed when the test ends.
 func FrontNacos(t testing.TB, cfg *tls.Config, host string, port int) int {
 	t.Helper()
+	return frontNacos(t, host, port, func(l net.Listener) net.Listener { return tls.NewListener(l, cfg) })
+}
+
+// FrontNacosStrictly is like [FrontNacos], but fails the test if a client sends anything without TLS.
+func FrontNacosStrictly(t testing.TB, cfg *tls.Config, host string, port int) int {
+	t.Helper()
+	return frontNacos(t, host, port, func(l net.Listener) net.Listener { return strictListener{tls.NewListener(l, cfg), t} })
+}
+
+type strictListener struct {
+	net.Listener
+	t testing.TB
+}
+
+// Accept implements net.Listener.
+func (l strictListener) Accept() (net.Conn, error) {
+	c, err := l.Listener.Accept()
+	if err != nil {
+		return nil, err
+	}
+	return strictConn{c, l.t}, nil
+}
+
+type strictConn struct {
+	net.Conn
+	t testing.TB
+}
+
+// Read implements net.Conn.
+func (c strictConn) Read(p []byte) (int, error) {
+	n, err := c.Conn.Read(p)
+	if plain, ok := errors.AsType[tls.RecordHeaderError](err); ok {
+		c.t.Errorf("a client has sent %q without TLS", plain.RecordHeader)
+	}
+	return n, err
+}
+
+func frontNacos(t testing.TB, host string, port int, secure func(net.Listener) net.Listener) int {
+	t.Helper()
 	http, grpc, err := freeport.ListenPair(grpcOffset)
 	if err != nil {
 		t.Fatal(err)
 	}
-	forward(t, tls.NewListener(http, cfg), net.JoinHostPort(host, strconv.Itoa(port)))
-	forward(t, tls.NewListener(grpc, cfg), net.JoinHostPort(host, strconv.Itoa(port+grpcOffset)))
+	forward(t, secure(http), net.JoinHostPort(host, strconv.Itoa(port)))
+	forward(t, secure(grpc), net.JoinHostPort(host, strconv.Itoa(port+grpcOffset)))
 	return http.Addr().(*net.TCPAddr).Port
 }
 

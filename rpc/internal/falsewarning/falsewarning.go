@@ -1,4 +1,4 @@
-// Package falsewarning lists the warnings and errors that dubbo-go v3.3.2 logs in a healthy process.
+// Package falsewarning lists the warnings and errors that dubbo-go v3.3.3 logs in a healthy process.
 package falsewarning
 
 import "strings"
@@ -7,8 +7,7 @@ import "strings"
 func Matches(message string) bool {
 	switch message {
 	case "[Remoting][Getty] protocolConfig not found in URL attributes",
-		`[Registry][Nacos] invalid weight value "0", using default 1.0, err=<nil>`,
-		"[Triple][Server] server serve failed, err=http: Server closed":
+		`[Registry][Nacos] invalid weight value "0", using default 1.0, err=<nil>`:
 		return true
 	}
 	return strings.HasPrefix(message, "client{peer:") && strings.HasSuffix(message, "} goroutine exit now.")

@@ -1,19 +1,13 @@
-// Package private contains all access to private parts of dubbo-go. If they are not as
-// expected, its functions return nil. Package workaround uses them; tools/layering/README.md lists for
-// what.
+// Package private contains all access to private parts of dubbo-go. If they are not as expected, its functions return
+// nothing. tools/layering/README.md lists what is lost then.
 package private
 
 import (
-	"cmp"
-	"context"
-	"fmt"
-	"net/http"
+	"errors"
 	"reflect"
 	"unsafe"
 
 	"dubbo.apache.org/dubbo-go/v3/common"
-	"dubbo.apache.org/dubbo-go/v3/protocol/base"
-	"dubbo.apache.org/dubbo-go/v3/protocol/triple/triple_protocol"
 
 	"github.com/bluegreen-go/bluegreen/internal/process/libversion"
 )
@@ -23,50 +17,18 @@ import (
 var Library = libversion.Declare(&libversion.Library{
 	Module:               "dubbo.apache.org/dubbo-go/v3",
 	SampleFunc:           common.NewURL,
-	UnknownVersionImpact: "a caller does not count its open streams as in flight, and keeps connections to drained instances",
-	CheckShape:           checkStreams,
+	UnknownVersionImpact: "a client or a server from before bluegreen.Start is not named",
+	CheckShape:           checkShape,
 })
 
-// checkStreams leaves out the invoker, whose package registers the protocol as soon as it is linked.
-// [TripleInvoker] checks each invoker instead.
-func checkStreams() error {
-	check := libversion.CheckField[triple_protocol.StreamingClientConn]
-	return cmp.Or(
-		check(reflect.TypeFor[triple_protocol.ClientStreamForClient](), "conn"),
-		check(reflect.TypeFor[triple_protocol.ServerStreamForClient](), "conn"),
-		check(reflect.TypeFor[triple_protocol.BidiStreamForClient](), "conn"),
-	)
-}
-
-// StreamConn returns the address of the field that contains the connection of a client stream of
-// triple. It returns nil if there is no such field.
-func StreamConn(stream any) *triple_protocol.StreamingClientConn {
-	if !Library.IsKnown() {
-		return nil
+func checkShape() error {
+	if mu, receivers := closingReceivers(); mu == nil || receivers == nil {
+		return errors.New("the receivers of closing notices have other fields")
 	}
-	return fieldPointer[triple_protocol.StreamingClientConn](fieldByPath(reflect.ValueOf(stream), "conn"))
-}
-
-// TripleInvoker returns two parts of a triple invoker, which may be behind filters: the address of the
-// function with which Destroy ends its health watch, and its transport. For other invokers, both
-// are nil. The error means that an invoker of the expected type lacks these parts.
-func TripleInvoker(invoker base.Invoker) (endWatch *context.CancelFunc, transport http.RoundTripper, err error) {
-	if !Library.IsKnown() {
-		return nil, nil, nil
+	if registryMap("bounds") == nil {
+		return errors.New("the registry protocol has other fields")
 	}
-	v := reflect.ValueOf(invoker)
-	if inner := fieldByPath(v, "invoker"); inner.IsValid() { // behind the filters
-		v = inner
-	}
-	endWatch = fieldPointer[context.CancelFunc](fieldByPath(v, "watchCancel"))
-	field := fieldPointer[http.RoundTripper](fieldByPath(v, "clientManager", "triClient", "protocolClient", "HTTPClient", "Transport"))
-	if endWatch != nil && field != nil {
-		return endWatch, *field, nil
-	}
-	if v = dereference(v); v.IsValid() && (v.Type().Name() == "TripleInvoker" || v.Type().Name() == "FilterInvoker") {
-		err = fmt.Errorf("the fields of %v do not lead to its connection", v.Type())
-	}
-	return nil, nil, err
+	return nil
 }
 
 func dereference(v reflect.Value) reflect.Value {
@@ -95,8 +57,3 @@ func fieldPointer[T any](field reflect.Value) *T {
 	}
 	return (*T)(unsafe.Pointer(field.UnsafeAddr())) //nolint:gosec // its type was compared
 }
-
-// An equal shape does not prove equal locking. Check these reasons for each new version of the library:
-//
-//   - The SDK replaces the connection of a stream before the caller gets the stream.
-//   - It uses the transport and the health watch of an invoker before a directory gets the invoker.

@@ -8,6 +8,7 @@ import (
 	"dubbo.apache.org/dubbo-go/v3/common"
 	"dubbo.apache.org/dubbo-go/v3/graceful_shutdown"
 	"dubbo.apache.org/dubbo-go/v3/protocol/base"
+	"dubbo.apache.org/dubbo-go/v3/registry/protocol"
 )
 
 // Reference is a reference of dubbo-go in one registry.
@@ -33,12 +34,7 @@ func References() (all []Reference) {
 	if !Library.IsKnown() {
 		return nil
 	}
-	receivers := reflect.ValueOf(graceful_shutdown.DefaultClosingDirectoryRegistry())
-	mu := fieldPointer[sync.RWMutex](fieldByPath(receivers, "mu"))
-	byService := fieldPointer[map[string]map[uintptr]directory.ClosingInstanceRemover](fieldByPath(receivers, "removers"))
-	if mu == nil || byService == nil {
-		return nil
-	}
+	mu, byService := closingReceivers()
 	mu.RLock()
 	defer mu.RUnlock()
 	for _, ofService := range *byService {
@@ -53,15 +49,40 @@ func References() (all []Reference) {
 	return all
 }
 
+// closingReceivers returns the receivers of closing notices by service, and their lock.
+func closingReceivers() (*sync.RWMutex, *map[string]map[uintptr]directory.ClosingInstanceRemover) {
+	receivers := reflect.ValueOf(graceful_shutdown.DefaultClosingDirectoryRegistry())
+	return fieldPointer[sync.RWMutex](fieldByPath(receivers, "mu")),
+		fieldPointer[map[string]map[uintptr]directory.ClosingInstanceRemover](fieldByPath(receivers, "removers"))
+}
+
+// registryMap returns a map of dubbo-go's registry protocol, or nil.
+func registryMap(name string) *sync.Map {
+	if entries := fieldPointer[*sync.Map](fieldByPath(reflect.ValueOf(protocol.GetProtocol()), name)); entries != nil {
+		return *entries
+	}
+	return nil
+}
+
+// HasExports reports whether dubbo-go has exported a service to a registry.
+func HasExports() bool {
+	if Library.IsKnown() {
+		for range registryMap("bounds").Range {
+			return true
+		}
+	}
+	return false
+}
+
 // ClearRegistries makes dubbo-go's registry protocol forget its registries and its exported services. Its own Destroy
 // forgets the services only some seconds later.
-func ClearRegistries(registryProtocol base.Protocol) {
+func ClearRegistries() {
 	if !Library.IsKnown() {
 		return
 	}
 	for _, name := range []string{"registries", "bounds"} {
-		if entries := fieldPointer[*sync.Map](fieldByPath(reflect.ValueOf(registryProtocol), name)); entries != nil && *entries != nil {
-			(*entries).Clear()
+		if entries := registryMap(name); entries != nil {
+			entries.Clear()
 		}
 	}
 }

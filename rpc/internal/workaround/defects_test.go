@@ -4,25 +4,23 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 )
 
 // defects contains the code of dubbo-go that causes each defect, by the file of the workaround.
 var defects = map[string]struct{ file, code string }{
-	"dropped_instance.go": {"registry/servicediscovery/service_instances_changed_listener_impl.go", `instance.GetHost(), revision, err)
-		continue`},
-	"early_registration.go": {"protocol/triple/server.go", `go func() {
-		if runErr := s.triServer.Run(callProtocol, tlsConf); runErr != nil {`},
-	"hidden_panic.go": {"proxy/proxy_factory/utils.go", `retErr = perrors.New(err)`},
-	"ignored_restart.go": {"registry/directory/directory.go", `dir.markClosingTombstone(instanceKey, removed, "closing-event")
-		removed = dir.uncacheInvokerWithKey(instanceKey)`},
+	"early_registration.go": {"protocol/triple/triple_protocol/server.go", `go func() {
+		if runErr := s.run(callProtocol, tlsConf, epoch); runErr != nil {`},
+	"hidden_panic.go":    {"proxy/proxy_factory/utils.go", `retErr = errors.New(err)`},
+	"ignored_restart.go": {"registry/directory/directory.go", `return old != "" && cur != "" && old != cur`},
 	"late_mapping.go": {"registry/servicediscovery/service_discovery_registry.go", `url.String(), err.Error())
 		return gxset.NewSet()`},
 	"lost_idl_mode.go": {"metadata/info/metadata_info.go", `constant.WeightKey,
 		constant.ReleaseKey)`},
 	"lost_reply.go": {"protocol/dubbo/dubbo_invoker.go", `if activeNumber == 0 {
-		exchangeClientMap.Delete(di.GetURL().Location)
+		exchangeClientMap.Delete(exchangeCacheKey(di.GetURL()))
 		client.Close()`},
 	"lost_tag.go": {"registry/nacos/service_discovery.go", `Healthy: true,
 		Metadata: metadata,
@@ -30,31 +28,19 @@ var defects = map[string]struct{ file, code string }{
 		})`},
 	"lost_mapping.go": {"metadata/report/nacos/report.go", `if oldVal != "" {`},
 	"nacos_outage.go": {"registry/nacos/registry.go", `ac.lastAvailable = err == nil`},
-	"nil_invoker.go": {"cluster/cluster/failfast/cluster_invoker.go", `ivk := invoker.DoSelect(loadbalance, invocation, invokers, nil)
-		return ivk.Invoke(ctx, invocation)`},
-	"open_connection.go": {"protocol/triple/client.go", `// There is no need to release resources right now.`},
-	"shared_invocation.go": {"cluster/cluster/forking/cluster_invoker.go", `go func(k protocolbase.Invoker) {
-		result := k.Invoke(ctx, invocation)`},
-	"shared_reply.go": {"cluster/cluster/forking/cluster_invoker.go", `result := k.Invoke(ctx, invocation)
-		if err := resultQ.Put(result); err != nil {`},
+	"shared_reply.go": {"cluster/cluster/failback/cluster_invoker.go", `res := retryInvoker.Invoke(ctx, retryTask.invocation)`},
 	"short_shutdown.go": {"graceful_shutdown/shutdown.go", `shutdown.RejectRequest.Store(true)
 		waitingConsumerProcessedTimeout(shutdown)
 		}`},
-	"silent_stream_end.go": {"protocol/triple/triple_protocol/client_stream.go", `type BidiStreamForClient struct {
-		conn StreamingClientConn
-		// Error from client construction. If non-nil, return for all calls.
-		err error
-		}`},
-	"stale_hash_ring.go": {"cluster/loadbalance/consistenthashing/loadbalance.go", `b, err := json.Marshal(invoker)`},
-	"stuck_loader.go": {"loader.go", `watcher.watcherWg.Add(1)
-		gr.GoSafely(&watcher.watcherWg,`},
-	"unpublished_metadata.go": {"registry/servicediscovery/service_discovery_registry.go", `PublishAppMetadata(metaInfo.App, metaInfo.Revision, metaInfo)
-		if err != nil {
+	"single_hash_ring.go": {"cluster/loadbalance/consistenthashing/loadbalance.go", `key := invokers[0].GetURL().ServiceKey() + "." + methodName`},
+	"unpublished_metadata.go": {"registry/servicediscovery/service_discovery_registry.go", `PublishAppMetadata(snapshot.App, snapshot.Revision, &snapshot); err != nil {
 		return err`},
-	"unsent_call.go": {"cluster/cluster/failover/cluster_invoker.go", `Err: perrors.Errorf("Failed to invoke the method %s of the service %s .No provider is available`},
-	"weight_reconnect.go": {"registry/directory/directory.go",
-		`if common.GetCompareURLEqualFunc()(newUrl, cacheInvoker.(protocolbase.Invoker).GetURL()) {`},
+	"unsent_call.go":      {"cluster/cluster/failfast/cluster_invoker.go", `return &result.RPCResult{Err: errors.New("invoker is nil")}`},
+	"weight_reconnect.go": {"registry/directory/directory.go", `oldURL != nil && common.GetCompareURLEqualFunc()(url, oldURL) {`},
 }
+
+// forPeers lists the workarounds for a defect that only peers with an earlier version of dubbo-go have.
+var forPeers = []string{"dropped_instance.go"}
 
 // This test fails if another version of dubbo-go has changed the code of a defect. Read the first
 // lines of the workaround's file, and check whether it can go.
@@ -85,7 +71,7 @@ func TestEachFileHasItsDefect(t *testing.T) {
 	}
 	found := 0
 	for _, file := range files {
-		if file == "doc.go" || strings.HasSuffix(file, "_test.go") {
+		if file == "doc.go" || slices.Contains(forPeers, file) || strings.HasSuffix(file, "_test.go") {
 			continue
 		}
 		found++

@@ -1,4 +1,4 @@
-// Defect: dubbo-go v3.3.2 starts a server in the background and registers it at once. On a busy
+// Defect: dubbo-go v3.3.3 starts a server in the background and registers it at once. On a busy
 // machine, callers can learn the address before the server listens there. Their calls are then
 // refused, and a caller by application that cannot fetch the metadata drops the instance until the
 // list changes again. If the port is in use, dubbo-go only logs that.

@@ -1,38 +1,50 @@
-// Defect: dubbo-go v3.3.2 recovers the panic of a handler that it calls by reflection, and returns it
+// Defect: dubbo-go v3.3.3 recovers the panic of a handler that it calls by reflection, and returns it
 // as an ordinary error. Filters cannot tell it from a business error.
 //
-// Workaround: the error is recognised by its type or its origin. That covers panics of the runtime and panics with
-// a string. Other values stay hidden: only the text would show them, and a handler can pass on the text of a peer.
+// Workaround: for its metrics, dubbo-go notes the kind of each error that a handler returns. An error without a kind
+// therefore comes from a panic. TestProviderCountsWhatItsCallerGot of package rpc shows it.
 //
 // Obsolete when: callLocalMethod returns an error of a type of its own.
 
 package workaround
 
 import (
-	"runtime"
-	"strings"
+	"context"
 
-	"github.com/pkg/errors"
+	"dubbo.apache.org/dubbo-go/v3/common"
+	"dubbo.apache.org/dubbo-go/v3/common/constant"
+	"dubbo.apache.org/dubbo-go/v3/common/rpcerror"
+	"dubbo.apache.org/dubbo-go/v3/global"
+	"dubbo.apache.org/dubbo-go/v3/protocol/base"
+	"dubbo.apache.org/dubbo-go/v3/protocol/result"
 )
 
-// recoveringFunction is the function of dubbo-go that turns panics into errors.
-const recoveringFunction = "callLocalMethod"
-
-// IsRecoveredPanic reports whether dubbo-go has made an error from the panic of a handler.
-func IsRecoveredPanic(err error) bool {
-	_, isOfRuntime := err.(runtime.Error) //nolint:errorlint // a handler has returned an error that only wraps a panic
-	return isOfRuntime || strings.Contains(creatorOf(err), recoveringFunction)
+// InvokeHandler calls the handler of a service, and reports whether dubbo-go has made an error from its panic.
+func InvokeHandler(ctx context.Context, handler base.Invoker, inv base.Invocation) (res result.Result, hasPanicked bool) {
+	if !isCalledByReflection(handler.GetURL()) {
+		return handler.Invoke(ctx, inv), false
+	}
+	observed, observation := rpcerror.WithObservation(ctx)
+	if res = handler.Invoke(observed, inv); res == nil || res.Error() == nil || rpcerror.KindOf(res.Error()) != rpcerror.KindUnknown {
+		return res, false
+	}
+	var kind rpcerror.Kind
+	observation.OnComplete(func(c rpcerror.Completion) { kind = c.Kind })
+	observation.FinishInvoke(res.Error(), true)
+	rpcerror.RecordKind(ctx, kind) // for the observation of dubbo-go's own filters
+	return res, kind == rpcerror.KindUnknown
 }
 
-// creatorOf returns the function of this process that has created an error, or "" if the error has no stack.
-func creatorOf(err error) string {
-	traced, ok := err.(interface{ StackTrace() errors.StackTrace })
-	if !ok {
-		return ""
+// isCalledByReflection reports whether dubbo-go's default factory of proxies calls the handler without a description
+// of the service. Other factories note no kinds.
+func isCalledByReflection(service *common.URL) bool {
+	if service == nil {
+		return false
 	}
-	stack := traced.StackTrace()
-	if len(stack) == 0 {
-		return ""
+	if _, isDescribed := service.GetAttribute(constant.ServiceInfoKey); isDescribed && service.Protocol == constant.TriProtocol {
+		return false
 	}
-	return runtime.FuncForPC(uintptr(stack[0]) - 1).Name()
+	attribute, _ := service.GetAttribute(constant.ProviderConfigKey)
+	provider, _ := attribute.(*global.ProviderConfig)
+	return provider == nil || provider.ProxyFactory == "" || provider.ProxyFactory == constant.DefaultKey
 }

@@ -1,16 +1,14 @@
-// Defect: after the notice that an instance is about to stop, dubbo-go v3.3.2 remembers the address
-// for 30 s, and ignores every instance that registers there in this time. The registry announces a
-// new process only once, so a process that restarts at the same address within 30 s would never be
-// called again. In interface mode this happens if the notice arrives after the registry has removed
-// the instance, because the removal makes dubbo-go forget the address. In application mode it
-// always happens.
+// Defect: after the notice that an instance is about to stop, dubbo-go v3.3.3 remembers the address
+// for 30 s, and ignores an instance that registers there in this time, unless it has another timestamp.
+// By application, a provider of v3.3.2 has no timestamp of its own. The registry announces a new process
+// only once, so such a provider would never be called again if it restarts at the same address within 30 s.
 //
 // Workaround: the instance is removed as if the registry had removed it, so dubbo-go does not
 // remember the address. An instance that is still registered may therefore return to the list, and
 // receives calls while it serves.
 //
-// Obsolete when: RegistryDirectory.RemoveClosingInstance no longer makes the directory ignore later
-// registrations.
+// Obsolete when: no provider has v3.3.2, or RegistryDirectory.RemoveClosingInstance no longer makes the
+// directory ignore later registrations.
 
 package workaround
 

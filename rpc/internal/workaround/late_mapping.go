@@ -1,4 +1,4 @@
-// Defect: by application, dubbo-go v3.3.2 reads once which applications provide an interface, and then
+// Defect: by application, dubbo-go v3.3.3 reads once which applications provide an interface, and then
 // relies on pushes. A caller that starts before the first provider, or while Nacos is down, can miss the
 // push. It then finds no provider for up to 5 minutes.
 //

@@ -1,4 +1,4 @@
-// Defect: by application, dubbo-go v3.3.2 does not tell callers that a triple service has no protobuf
+// Defect: by application, dubbo-go v3.3.3 does not tell callers that a triple service has no protobuf
 // definition. A caller from Client.Dial then takes the invoker for old stubs, and each call fails
 // with "wrapper codec: expected 1 params". By interface, the same call works.
 //
@@ -14,7 +14,7 @@ import (
 	"dubbo.apache.org/dubbo-go/v3/metadata/info"
 )
 
-//nolint:staticcheck // they are deprecated, but dubbo-go v3.3.2 still reads them
+//nolint:staticcheck // they are deprecated, but dubbo-go v3.3.3 still reads them
 const (
 	idlModeKey     = constant.IDLMode
 	defaultIDLMode = constant.IDL

@@ -1,4 +1,4 @@
-// Defect: dubbo-go v3.3.2 stores in Nacos which applications provide an interface, in one document
+// Defect: dubbo-go v3.3.3 stores in Nacos which applications provide an interface, in one document
 // per interface. Two applications that write the first version of a document at the same time do
 // not see each other. Either Nacos refuses one write and that provider does not start, or the later
 // write replaces the earlier one and callers never find that application.

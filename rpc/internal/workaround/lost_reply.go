@@ -1,4 +1,4 @@
-// Defect: with the dubbo protocol, a caller of dubbo-go v3.3.2 closes its connection as soon as the instance
+// Defect: with the dubbo protocol, a caller of dubbo-go v3.3.3 closes its connection as soon as the instance
 // leaves the registry. A provider leaves it at the beginning of its stop. So its in-flight calls lose their
 // replies, and fail at their timeout.
 //
@@ -13,9 +13,26 @@ import (
 	"context"
 	"sync/atomic"
 
+	"dubbo.apache.org/dubbo-go/v3/common"
+	"dubbo.apache.org/dubbo-go/v3/common/constant"
 	"dubbo.apache.org/dubbo-go/v3/protocol/base"
 	"dubbo.apache.org/dubbo-go/v3/protocol/result"
 )
+
+// AwaitReplies wraps the protocol that creates the invoker of each instance. Its invokers of the dubbo protocol keep
+// their connection until their calls have ended.
+func AwaitReplies(p base.Protocol) base.Protocol { return drainingProtocol{p} }
+
+type drainingProtocol struct{ base.Protocol }
+
+// Refer implements base.Protocol.
+func (p drainingProtocol) Refer(url *common.URL) base.Invoker {
+	invoker := p.Protocol.Refer(url)
+	if invoker == nil || url.Protocol != constant.DubboProtocol {
+		return invoker
+	}
+	return &drainingInvoker{Invoker: invoker}
+}
 
 // drainingInvoker wraps an invoker of the dubbo protocol, which ignores a second call of Destroy.
 type drainingInvoker struct {

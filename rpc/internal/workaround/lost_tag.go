@@ -1,4 +1,4 @@
-// Defect: by application, dubbo-go v3.3.2 reads the tags of instances only from the first list, and
+// Defect: by application, dubbo-go v3.3.3 reads the tags of instances only from the first list, and
 // drops them from each list that its subscription delivers. Calls without a tag then reach tagged
 // instances, and calls that insist on a tag reach none.
 //

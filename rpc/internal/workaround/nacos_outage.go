@@ -1,4 +1,4 @@
-// Defect: dubbo-go v3.3.2 does not retry when Nacos is unavailable. A consumer that starts during
+// Defect: dubbo-go v3.3.3 does not retry when Nacos is unavailable. A consumer that starts during
 // an outage gets a stub without an invoker, and a consumer that receives a change right after an
 // outage ends its subscription permanently.
 //

@@ -1,4 +1,4 @@
-// Defect: the graceful shutdown of dubbo-go v3.3.2 waits only 6 s for running calls, and then
+// Defect: the graceful shutdown of dubbo-go v3.3.3 waits only 6 s for running calls, and then
 // closes the connections that these calls use for their own calls.
 //
 // Workaround: Shutdown first runs the same steps itself, and waits for running calls as long as its
@@ -27,9 +27,9 @@ import (
 // Shutdown stops dubbo-go after the running calls have finished.
 type Shutdown struct {
 	Settings          *global.ShutdownConfig
-	RunningHandlers   *atomic.Int64   // number of running handlers
-	HasBackgroundWork func() bool     // reports whether work runs that may still call other services; may be nil
-	CallbacksDone     <-chan struct{} // the result of [SkipLoaderCallback]
+	RunningHandlers   *atomic.Int64 // number of running handlers
+	HasBackgroundWork func() bool   // reports whether work runs that may still call other services; may be nil
+	BeforeDubbo       func()        // runs when the calls have finished
 	Log               *slog.Logger
 }
 
@@ -68,25 +68,12 @@ func (s *Shutdown) Run(ctx context.Context) error {
 		s.await(ctx, timeLeftMinusReserve(ctx, dubboShutdownReserve), func() bool { return !s.HasBackgroundWork() })
 	}
 	set.ConsumerUpdateWaitTime, set.OfflineRequestWindowTimeout = "0s", "0s"
-	s.stopDubbo(ctx)
-	return err
-}
-
-// stopDubbo runs dubbo-go's own shutdown.
-func (s *Shutdown) stopDubbo(ctx context.Context) {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	go func() {
-		select {
-		case <-s.CallbacksDone:
-			cancel()
-		case <-ctx.Done():
-		}
-	}()
+	s.BeforeDubbo()
 	if err := graceful_shutdown.Shutdown(ctx); err != nil && ctx.Err() == nil {
 		// The error contains a panic in dubbo-go if a service is still being registered.
 		s.Log.Warn("bluegreen: dubbo-go ended its shutdown early", "error", err)
 	}
+	return err
 }
 
 // ServingTime returns how long a stopping provider accepts new calls at most, by its settings.

@@ -1,4 +1,4 @@
-// Defect: by application, a provider of dubbo-go v3.3.2 writes the mapping of its interfaces to Nacos, and
+// Defect: by application, a provider of dubbo-go v3.3.3 writes the mapping of its interfaces to Nacos, and
 // with remote metadata also these. If a write fails, the server stops. So a provider that restarts during
 // an outage of Nacos ends at once, although its callers still know its address.
 //
@@ -14,6 +14,7 @@ import (
 	"fmt"
 	"log/slog"
 	"regexp"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -33,23 +34,25 @@ import (
 // MetadataWriter repeats the writes of dubbo-go's metadata reports while Nacos is unavailable.
 type MetadataWriter struct {
 	log           *slog.Logger
-	ctx           context.Context // ends after the servers have stopped, because an error would stop them early
+	ctx           context.Context // ends with GiveUp, and not before: an error would stop the servers early
+	cancel        context.CancelFunc
+	isInOutage    func() bool
 	admission     *readiness.Admission
 	isStopping    atomic.Bool
 	pendingWrites atomic.Int32
 }
 
 // RetryMetadataWrites puts a MetadataWriter in front of the metadata reports for Nacos that dubbo-go creates
-// from now on.
-func RetryMetadataWrites(client *sdk.Client) *MetadataWriter {
+// from now on. isInOutage reports whether the process has no connection to a registry.
+func RetryMetadataWrites(client *sdk.Client, isInOutage func() bool) *MetadataWriter {
 	ctx, cancel := context.WithCancel(context.Background())
-	w := &MetadataWriter{log: client.Logger(), ctx: ctx, admission: readiness.Of(client).NewAdmission()}
+	w := &MetadataWriter{log: client.Logger(), ctx: ctx, cancel: cancel, isInOutage: isInOutage, admission: readiness.Of(client).NewAdmission()}
 	client.OnShutdown(stopphase.Deregister, "new metadata writes", func(context.Context) error {
 		w.isStopping.Store(true)
 		return nil
 	})
 	client.OnShutdown(sdk.StopClients, "pending metadata writes", func(context.Context) error {
-		cancel()
+		w.GiveUp()
 		return nil
 	})
 	if inner := extension.GetMetadataReportFactory(constant.NacosKey); inner != nil {
@@ -57,6 +60,10 @@ func RetryMetadataWrites(client *sdk.Client) *MetadataWriter {
 	}
 	return w
 }
+
+// GiveUp ends the pending writes. Call it when the servers have finished their calls, because dubbo-go's shutdown waits
+// for these writes.
+func (w *MetadataWriter) GiveUp() { w.cancel() }
 
 // IsWriting reports whether a write is pending. It delays the registration.
 func (w *MetadataWriter) IsWriting() bool { return w.pendingWrites.Load() > 0 }
@@ -73,11 +80,19 @@ func isUnavailable(err error) bool {
 	return isTemporary || connectionFailure.MatchString(err.Error())
 }
 
-// loginFailure matches the errors for a request without a valid token. nacos-sdk-go drops the reason of a failed read.
-var loginFailure = regexp.MustCompile(`(?i)user not found|token (invalid|expired)|read config from both server and cache fail`)
+// failedRead is the error of nacos-sdk-go for each read without a copy in its cache. It drops the reason.
+const failedRead = "read config from both server and cache fail"
+
+// loginFailure matches the errors for a request without a valid token.
+var loginFailure = regexp.MustCompile(`(?i)user not found|token (invalid|expired)|` + failedRead)
 
 func isLoginFailure(err error) bool {
 	return err != nil && !isUnavailable(err) && loginFailure.MatchString(err.Error())
+}
+
+// isOutage is like isUnavailable, but also explains a failed read.
+func (w *MetadataWriter) isOutage(err error) bool {
+	return isUnavailable(err) || err != nil && strings.Contains(err.Error(), failedRead) && w.isInOutage()
 }
 
 // attempt writes once. A starting process is not ready while Nacos rejects its login.
@@ -87,7 +102,7 @@ func (w *MetadataWriter) attempt(write func() error) error {
 	switch {
 	case err == nil:
 		w.admission.Accept()
-	case isLoginFailure(err):
+	case isLoginFailure(err) && !w.isOutage(err):
 		w.admission.Refuse(fmt.Errorf("the metadata of dubbo-go are not published; check the user and the password of Nacos: %w", err))
 	default:
 		w.admission.Postpone()
@@ -103,7 +118,7 @@ func (w *MetadataWriter) retry(write func() error) error {
 	isPartOfStop := w.isStopping.Load()
 	availableSince := time.Now()
 	isRepeatable := func(err error) bool {
-		if isUnavailable(err) {
+		if w.isOutage(err) {
 			availableSince = time.Now()
 			return true
 		}
@@ -117,7 +132,7 @@ func (w *MetadataWriter) retry(write func() error) error {
 	isLogged := false
 	for delays := refusal.Backoff.Start(); isRepeatable(err) && pause.For(w.ctx, delays.Next()); {
 		err = w.attempt(write)
-		if !isLogged && isLoginFailure(err) && time.Since(availableSince) >= refusal.LoginGracePeriod {
+		if !isLogged && isLoginFailure(err) && !w.isOutage(err) && time.Since(availableSince) >= refusal.LoginGracePeriod {
 			isLogged = true
 			w.log.Error("bluegreen: Nacos keeps refusing the metadata of dubbo-go; check the user and the password", "error", err)
 		}
@@ -136,7 +151,20 @@ func (f retryingReportFactory) CreateMetadataReport(url *common.URL) report.Meta
 	if inner == nil {
 		return nil
 	}
-	return retryingReport{inner, f.writer}
+	return withDefinitionsOf(inner, retryingReport{inner, f.writer})
+}
+
+// withDefinitionsOf lets the wrapper of a report publish service definitions if the report does. dubbo-go asks the
+// outermost report for that ability, and repeats these writes itself.
+func withDefinitionsOf(inner, wrapper report.MetadataReport) report.MetadataReport {
+	publisher, ok := inner.(report.ServiceDefinitionPublisher)
+	if !ok {
+		return wrapper
+	}
+	return struct {
+		report.MetadataReport
+		report.ServiceDefinitionPublisher
+	}{wrapper, publisher}
 }
 
 type retryingReport struct {
@@ -144,12 +172,9 @@ type retryingReport struct {
 	writer *MetadataWriter
 }
 
-// PublishAppMetadata implements report.MetadataReport. It writes a copy, because a stop removes the services from
-// the original while the write waits. All providers with this revision share the document in Nacos.
+// PublishAppMetadata implements report.MetadataReport.
 func (r retryingReport) PublishAppMetadata(application, revision string, metadata *info.MetadataInfo) error {
-	snapshot := metadata.Snapshot()
-	snapshot.LastUpdatedTime = metadata.LastUpdatedTime // Snapshot omits it, and dubbo-go deletes old revisions by it
-	return r.writer.retry(func() error { return r.MetadataReport.PublishAppMetadata(application, revision, &snapshot) })
+	return r.writer.retry(func() error { return r.MetadataReport.PublishAppMetadata(application, revision, metadata) })
 }
 
 // RegisterServiceAppMapping implements report.MetadataReport.

@@ -2,16 +2,11 @@ package workaround
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"log/slog"
 	"testing"
 	"testing/synctest"
 	"time"
-
-	"dubbo.apache.org/dubbo-go/v3/common"
-	"dubbo.apache.org/dubbo-go/v3/metadata/info"
-	"dubbo.apache.org/dubbo-go/v3/metadata/report"
 
 	"github.com/bluegreen-go/bluegreen/internal/process/readiness"
 )
@@ -23,12 +18,15 @@ func TestMetadataWritesWaitOnlyForAnUnavailableNacos(t *testing.T) {
 		text                 string
 		outage               time.Duration
 		isStopping, succeeds bool
+		isDisconnected       bool
 	}{
 		"an outage":                     {text: disconnected, outage: time.Minute, succeeds: true},
 		"an outage beyond the end":      {text: disconnected, outage: time.Hour},
 		"a write of the stop":           {text: disconnected, outage: time.Minute, isStopping: true},
 		"a Nacos that has just started": {text: "user not found!", outage: 15 * time.Second, succeeds: true},
 		"a wrong password":              {text: "user not found!", outage: time.Minute},
+		"a read in an outage":           {text: failedRead, outage: time.Minute, isDisconnected: true, succeeds: true},
+		"a read with a wrong password":  {text: failedRead, outage: time.Minute},
 		"a missing right":               {text: "Could not publish the metadata: authorization failed!", outage: time.Minute},
 	} {
 		synctest.Test(t, func(t *testing.T) {
@@ -36,6 +34,7 @@ func TestMetadataWritesWaitOnlyForAnUnavailableNacos(t *testing.T) {
 			defer cancel()
 			w := &MetadataWriter{log: slog.New(slog.DiscardHandler), ctx: ctx, admission: new(readiness.Checks).NewAdmission()}
 			w.isStopping.Store(c.isStopping)
+			w.isInOutage = func() bool { return c.isDisconnected }
 			began := time.Now()
 			err := w.retry(func() error {
 				if !w.IsWriting() {
@@ -73,40 +72,4 @@ func TestServingProcessOutlastsANacosWithoutUsers(t *testing.T) {
 			}
 		})
 	}
-}
-
-// recoveringReport stores metadata once its outage has ended.
-type recoveringReport struct {
-	report.MetadataReport
-	outageEnd time.Time
-	stored    []byte
-}
-
-func (r *recoveringReport) PublishAppMetadata(_, _ string, metadata *info.MetadataInfo) (err error) {
-	if time.Now().Before(r.outageEnd) {
-		return errors.New(disconnected)
-	}
-	r.stored, err = json.Marshal(metadata)
-	return err
-}
-
-func TestStopDoesNotChangePendingMetadata(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		service := common.NewURLWithOptions(common.WithProtocol("tri"), common.WithInterface("x.order"))
-		metadata := info.NewMetadataInfo("order", "canary")
-		metadata.AddService(service)
-		metadata.Revision, metadata.LastUpdatedTime = "7", time.Now().UnixMilli()
-		want, err := json.Marshal(metadata)
-		if err != nil {
-			t.Fatal(err)
-		}
-		nacos := &recoveringReport{outageEnd: time.Now().Add(time.Minute)}
-		retrying := retryingReport{nacos, &MetadataWriter{log: slog.New(slog.DiscardHandler), ctx: t.Context(), admission: new(readiness.Checks).NewAdmission()}}
-		time.AfterFunc(time.Second, func() { metadata.RemoveService(service) })
-
-		err = retrying.PublishAppMetadata("order", "7", metadata)
-		if err != nil || string(nacos.stored) != string(want) {
-			t.Errorf("got the metadata %s and the error %v, want %s", nacos.stored, err, want)
-		}
-	})
 }

@@ -1,4 +1,4 @@
-// Defect: dubbo-go v3.3.2 can give up an instance after it was selected and before it is called.
+// Defect: dubbo-go v3.3.3 can give up an instance after it was selected and before it is called.
 // Nothing was sent in this case, but the call fails if the cluster makes only one attempt.
 //
 // Workaround: the call is repeated once, if this process has proof that no attempt has left it. The text of an
@@ -11,6 +11,7 @@ package workaround
 import (
 	"context"
 	"errors"
+	"regexp"
 
 	"dubbo.apache.org/dubbo-go/v3/common"
 	"dubbo.apache.org/dubbo-go/v3/common/constant"
@@ -21,18 +22,13 @@ import (
 // Invoke makes a call, and repeats it once if it was never sent. The new attempt uses a list
 // without the instance that was given up; the decision stays the same.
 func Invoke(ctx context.Context, next base.Invoker, inv base.Invocation) result.Result {
-	if hasLateAttempts(next.GetURL()) {
-		var end func()
-		ctx, end = guardReply(ctx)
-		defer end()
+	res := next.Invoke(ctx, inv)
+	if res != nil && res.Error() != nil {
+		if _, mayBeSent := inv.GetAttribute(sentAttribute); !mayBeSent && ctx.Err() == nil && isUnsentError(res.Error(), next.GetURL()) {
+			res = next.Invoke(ctx, inv)
+		}
 	}
-	res := invokeWithRecover(ctx, next, inv)
-	if res == nil || res.Error() == nil {
-		return res
-	}
-	if _, mayBeSent := inv.GetAttribute(sentAttribute); !mayBeSent && ctx.Err() == nil && isUnsentError(res.Error(), next.GetURL()) {
-		res = invokeWithRecover(ctx, next, inv)
-	}
+	recordReturn(next.GetURL(), inv, res)
 	if res != nil && isClosedInvokerError(res.Error()) {
 		res.SetError(endedCallError{res.Error()})
 	}
@@ -63,21 +59,19 @@ func isClosedInvokerError(err error) bool {
 	return !isOfOtherCall && (errors.Is(err, base.ErrDestroyedInvoker) || errors.Is(err, base.ErrClientClosed))
 }
 
-// isUnsentError reports whether the error means that the last attempt was never sent. url is the URL of the
-// reference.
+// noSelection matches the errors of a cluster that has selected no instance. They have no type of their own.
+var noSelection = regexp.MustCompile(`^invoker is nil$|No provider is available because can't connect server$`)
+
+// isUnsentError reports whether another list may help a call without a sent attempt. url is the URL of the reference.
 func isUnsentError(err error, url *common.URL) bool {
-	if errors.Is(err, errNoInstanceSelected) {
-		return true
-	}
-	// A sequential cluster creates an error in its method Invoke only if it has selected no instance.
-	return (isClosedInvokerError(err) || isClusterInvoke(creatorOf(err))) && callsSequentially(url)
+	return callsSequentially(url) && (isClosedInvokerError(err) || noSelection.MatchString(err.Error()))
 }
 
-// callsSequentially reports whether the cluster of a reference calls one instance at a time, so that the
-// error of the last attempt is the error of the call.
+// callsSequentially reports whether the cluster of a reference calls one instance at a time, and none after a
+// success. All its attempts then have the invocation of the call.
 func callsSequentially(url *common.URL) bool {
 	switch ClusterOf(url) {
-	case constant.ClusterKeyFailfast, constant.ClusterKeyFailover, constant.ClusterKeyAvailable:
+	case constant.ClusterKeyFailfast, constant.ClusterKeyFailover, constant.ClusterKeyAvailable, constant.ClusterKeyFailsafe, constant.ClusterKeyFailback:
 		return true
 	}
 	return false

@@ -5,7 +5,12 @@ import (
 	"errors"
 	"testing"
 
+	_ "dubbo.apache.org/dubbo-go/v3/cluster/cluster/failback"
+	_ "dubbo.apache.org/dubbo-go/v3/cluster/cluster/failfast"
+	_ "dubbo.apache.org/dubbo-go/v3/cluster/cluster/failover"
+	_ "dubbo.apache.org/dubbo-go/v3/cluster/cluster/failsafe"
 	"dubbo.apache.org/dubbo-go/v3/cluster/directory/static"
+	_ "dubbo.apache.org/dubbo-go/v3/cluster/loadbalance/random"
 	"dubbo.apache.org/dubbo-go/v3/common"
 	"dubbo.apache.org/dubbo-go/v3/common/constant"
 	"dubbo.apache.org/dubbo-go/v3/common/extension"
@@ -27,7 +32,6 @@ func TestUnsentCallIsRetriedOnce(t *testing.T) {
 	}{
 		{"given up", constant.ClusterKeyFailfast, []error{base.ErrDestroyedInvoker, nil}, 2, nil},
 		{"text of a peer", constant.ClusterKeyFailover, []error{passedOn, nil}, 1, passedOn},
-		{"nobody chosen", constant.ClusterKeyFailsafe, []error{errNoInstanceSelected, nil}, 2, nil},
 		{"closed", constant.ClusterKeyFailover, []error{base.ErrClientClosed, nil}, 2, nil},
 		{"given up twice", constant.ClusterKeyFailfast, []error{base.ErrDestroyedInvoker, base.ErrDestroyedInvoker, nil}, 2, base.ErrDestroyedInvoker},
 		{"sent", constant.ClusterKeyFailfast, []error{sent, nil}, 1, sent},
@@ -41,9 +45,11 @@ func TestUnsentCallIsRetriedOnce(t *testing.T) {
 				url = &common.URL{SubURL: url}
 			}
 			calls := 0
-			next := &instance{url: url, onInvoke: func(context.Context, base.Invocation) result.Result {
-				calls++
-				return &result.RPCResult{Err: c.errs[calls-1]}
+			next := &instance{url: url, onInvoke: func(ctx context.Context, inv base.Invocation) result.Result {
+				return Attempt(ctx, &instance{url: url}, inv, func(context.Context, base.Invoker, base.Invocation) result.Result {
+					calls++
+					return &result.RPCResult{Err: c.errs[calls-1]}
+				})
 			}}
 			res := Invoke(t.Context(), next, invocation.NewRPCInvocation("Who", nil, nil))
 			if calls != c.calls || !errors.Is(res.Error(), c.want) {
@@ -94,6 +100,35 @@ func TestCallWithASentAttemptIsNotRepeated(t *testing.T) {
 			if calls != 1 {
 				t.Errorf("after %q, selected again: %t: got %d calls, want 1", first, isStillAvailable, calls)
 			}
+		}
+	}
+}
+
+// destroyedInstance is the only instance of a list. It was given up after the list was made.
+type destroyedInstance struct{ base.BaseInvoker }
+
+func (*destroyedInstance) IsAvailable() bool { return false }
+
+// dubbo-go's clusters then select no instance.
+func TestCallWhenOnlyInstanceWasDestroyed(t *testing.T) {
+	for _, name := range []string{constant.ClusterKeyFailfast, constant.ClusterKeyFailsafe, constant.ClusterKeyFailback, constant.ClusterKeyFailover} {
+		factory, err := extension.GetCluster(name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		url := common.NewURLWithOptions(common.WithPath("x.order"), common.WithParamsValue(constant.ClusterKey, name))
+		gone := &destroyedInstance{*base.NewBaseInvoker(url)}
+		cluster := factory.Join(static.NewDirectory([]base.Invoker{gone}))
+		calls := 0
+		next := &instance{url: url, onInvoke: func(ctx context.Context, inv base.Invocation) result.Result {
+			if calls++; calls == 1 {
+				return cluster.Invoke(ctx, inv)
+			}
+			return &result.RPCResult{}
+		}}
+		res := Invoke(t.Context(), next, invocation.NewRPCInvocation("Who", nil, nil))
+		if calls != 2 || res.Error() != nil {
+			t.Errorf("%s: %d calls, %v; want a second one that is well", name, calls, res.Error())
 		}
 	}
 }

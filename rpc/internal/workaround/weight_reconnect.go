@@ -1,4 +1,4 @@
-// Defect: dubbo-go v3.3.2 closes the connection of an instance and opens a new one when only the
+// Defect: dubbo-go v3.3.3 closes the connection of an instance and opens a new one when only the
 // weight of the instance has changed.
 //
 // Workaround: its comparison of instances ignores the weight.

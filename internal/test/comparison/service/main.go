@@ -26,7 +26,6 @@ var (
 	discovers = flag.Bool("discovers", false, "gRPC and HTTP: with the SDK, register the server and find the target in Nacos")
 	install   = flag.Bool("install", false, "start with sdk.NewClient and rpc.Install")
 	early     = flag.Bool("early", false, "dubbo-go: create the references before bluegreen.Start")
-	hangs     = flag.Bool("hangs", false, "without the SDK, do not work around the stop of dubbo.Load") //nolint:unused // plain.go reads it
 	warmUp    = flag.Duration("warm-up", 0, "dubbo-go: time between the references and the server")
 	jobs      = flag.Int("jobs", 0, "number of busy jobs next to the server")
 	deadline  = flag.Duration("deadline", time.Minute, "deadline of a first call")

@@ -6,12 +6,11 @@ import (
 	"context"
 	"net"
 	"net/http"
-	"os"
 	"os/signal"
 	"sync"
 	"syscall"
 
-	"dubbo.apache.org/dubbo-go/v3/common/extension"
+	"dubbo.apache.org/dubbo-go/v3/graceful_shutdown"
 	"google.golang.org/grpc"
 )
 
@@ -40,18 +39,13 @@ func (p *process) addJob(_ string, f func(context.Context) error) (run func()) {
 	}
 }
 
-// prepareDubbo ends the process in the last step of dubbo-go's stop. That step would hang for 60 s after dubbo.Load.
-func (*process) prepareDubbo() error {
-	if !*hangs {
-		extension.AddCustomShutdownCallback(func() { os.Exit(0) })
-	}
-	return nil
-}
+func (*process) prepareDubbo() error { return nil }
 
-// awaitDubboStop leaves the signal to dubbo-go, which ends the process.
+// awaitDubboStop leaves the signal to dubbo-go.
 func (*process) awaitDubboStop() error {
 	emit("ready")
-	select {}
+	<-graceful_shutdown.Done()
+	return nil
 }
 
 func (p *process) serveGRPC(listener net.Listener) error {

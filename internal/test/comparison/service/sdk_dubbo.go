@@ -27,7 +27,7 @@ func (p *process) prepareDubbo() error {
 	if p.app != nil {
 		return nil
 	}
-	if *early { // dubbo-go keeps its own stop, which needs the workaround of the plain program
+	if *early { // dubbo-go keeps its own stop, and leaves the exit to the program
 		extension.AddCustomShutdownCallback(func() { os.Exit(0) })
 		return nil
 	}

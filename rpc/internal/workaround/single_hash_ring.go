@@ -1,10 +1,9 @@
-// Defect: the load balancer "consistenthashing" of dubbo-go v3.3.2 keeps one ring per method, and
-// distinguishes lists of instances only by their length. It can return an instance that is not in
-// the given list: one of the other colour, or one that no longer exists.
+// Defect: the load balancer "consistenthashing" of dubbo-go v3.3.3 keeps one ring per method. In a release, calls
+// alternate between the lists of the two colours. Each change builds the ring again, under a lock of the whole process.
 //
 // Workaround: ConsistentHash replaces it, with the same ring and one ring for each list.
 //
-// Obsolete when: TestBuiltInConsistentHashPicksFromStaleList fails.
+// Obsolete when: TestBuiltInConsistentHashKeepsOneRing fails.
 
 package workaround
 

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"testing"
 
+	"dubbo.apache.org/dubbo-go/v3/cluster/loadbalance"
 	_ "dubbo.apache.org/dubbo-go/v3/cluster/loadbalance/consistenthashing"
 	"dubbo.apache.org/dubbo-go/v3/common"
 	"dubbo.apache.org/dubbo-go/v3/common/constant"
@@ -110,19 +111,17 @@ func TestConsistentHashKeepsRingsOfOtherServices(t *testing.T) {
 	}
 }
 
-// dubbo-go's own load balancer selects instances from the first list that it received. This is the
-// reason for the replacement.
-func TestBuiltInConsistentHashPicksFromStaleList(t *testing.T) {
-	lb, blue, green := extension.GetLoadbalance(constant.LoadBalanceKeyConsistentHashing), servers(2000, 4), servers(3000, 4)
-	left := 0
-	for i := range 100 {
-		lb.Select(blue, invocationWithArgs(fmt.Sprint(i)))
-		if !slices.Contains(green, lb.Select(green, invocationWithArgs(fmt.Sprint(i)))) {
-			left++
+// dubbo-go's own load balancer builds a ring whenever the list differs from the last one. This is the reason for the
+// replacement.
+func TestBuiltInConsistentHashKeepsOneRing(t *testing.T) {
+	blue, green, inv := servers(2000, 4), servers(3000, 4), invocationWithArgs("key")
+	for lb, wantRebuild := range map[loadbalance.LoadBalance]bool{extension.GetLoadbalance(constant.LoadBalanceKeyConsistentHashing): true, &ConsistentHash{}: false} {
+		allocationsWith := func(second []base.Invoker) float64 {
+			return testing.AllocsPerRun(20, func() { lb.Select(blue, inv); lb.Select(second, inv) })
 		}
-	}
-	if left != 100 {
-		t.Errorf("%d of 100 calls left the list; with none the replacement could go", left)
+		if one, two := allocationsWith(blue), allocationsWith(green); (two > 1.5*one) != wantRebuild {
+			t.Errorf("%T: %v allocations with one list and %v with two; want that it builds its ring again: %t", lb, one, two, wantRebuild)
+		}
 	}
 }
 
