@@ -145,7 +145,8 @@ var faultyFleets = map[string]faultyFleet{
 			f.edit("order/blue", func(r *sdk.Report) { r.Identity.Service = "other" })
 		}
 	}},
-	"not-listening": {plant: func(f *testFleet) { f.report("order/green", inventory.ListenErrorSection, `"cannot listen on :20000"`) }},
+	"not-listening":   {plant: func(f *testFleet) { f.report("order/green", inventory.ListenErrorSection, `"cannot listen on :20000"`) }},
+	"registry-bypass": {plant: func(f *testFleet) { f.report("order/green", inventory.BypassSection, `"start the SDK first"`) }},
 	"shared-address": {plant: func(f *testFleet) {
 		f.report("order", inventory.RecordsSection, toJSON(f.t, inventory.Records{Addresses: []string{"172.17.0.2:20000"}}))
 	}},

@@ -20,6 +20,7 @@ var (
 	textStrayProcesses    = message.Declare("risk.stray-processes", "processes of %s follow the rules in namespace %s, so no release here controls them: %s")
 	remedyNameRules       = message.Declare("remedy.name-rules", "restart them with BLUE_GREEN_NACOS_NAMESPACE set to the namespace of this channel")
 	textNotListening      = message.Declare("risk.not-listening", "%s is neither registered nor ready: %s")
+	textRegistryBypass    = message.Declare("risk.registry-bypass", "no release can drain %s: %s")
 	textMixedPrograms     = message.Declare("risk.mixed-programs", "%s runs different programs as version %s: %s")
 	remedyOneProgram      = message.Declare("remedy.one-program", "check that the deployment has replaced the program on each host, and give each build its own version")
 	textPlaceholder       = message.Declare("risk.placeholder-version", "the version %q has a variable that nothing has replaced")
@@ -100,12 +101,22 @@ func findStrayProcesses(s *Snapshot) (all []Finding) {
 	return all
 }
 
-func findSilentServers(s *Snapshot) (all []Finding) {
+func findSilentServers(s *Snapshot) []Finding {
+	return findReportedCauses(s, inventory.ListenErrorSection, textNotListening)
+}
+
+func findRegistryBypasses(s *Snapshot) []Finding {
+	return findReportedCauses(s, inventory.BypassSection, textRegistryBypass)
+}
+
+// findReportedCauses returns a finding for each process whose report has the section. text gets the name of the process
+// and the content of the section.
+func findReportedCauses(s *Snapshot, section string, text message.Format) (all []Finding) {
 	for i := range s.Reports {
 		r := &s.Reports[i]
-		failures, _ := sdk.ReadSections[string](r, inventory.ListenErrorSection) // unreadable counts as absent
+		failures, _ := sdk.ReadSections[string](r, section) // unreadable counts as absent
 		if len(failures) > 0 && !r.Leaving && s.concerns(r.Identity.Service) {
-			all = append(all, Finding{Subject: r.Identity.Service, Text: textNotListening.New(nameOf(r.Identity), failures[0])})
+			all = append(all, Finding{Subject: r.Identity.Service, Text: text.New(nameOf(r.Identity), failures[0])})
 		}
 	}
 	return all

@@ -219,6 +219,10 @@ var claimChecks = []Check{{
 	Fault: "A server of dubbo-go could not open its port.", Remedy: "Give each process of a host its own ports, and restart it.",
 	WhyNot: blocksWaits,
 }, {
+	Code: "registry-bypass", Find: findRegistryBypasses, Effects: Effects{Lint: Refuse, Plan: Refuse, Begin: Refuse, Back: Warn}, WaivedBy: Forced | ActivatesAnotherTime,
+	Fault: "dubbo-go has registered a process past the SDK, so no release can drain it.", Remedy: "Remove the named cause, and restart the process.",
+	WhyNot: blocksWaits,
+}, {
 	Code: "shared-address", Find: findSharedAddresses, Effects: Effects{Lint: Warn},
 	Fault: "Several processes register the same address, such as that of a container.", Remedy: "Register an address that callers reach, with a port for each process.",
 	WhyNot: "After a crash, the report of the old process can outlast the start of the new one.",
