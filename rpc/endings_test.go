@@ -124,6 +124,20 @@ func TestProviderCountsWhatItsCallerGot(t *testing.T) {
 	}
 }
 
+// The cause is the same as with dubbo-go 3.3.2, whose limiters return no error. So a release from that version sees no
+// new kind of failure.
+func TestRefusalOfALimiterHasItsOwnCause(t *testing.T) {
+	tier.Processes(t)
+	t.Parallel()
+	w := newTestRegistry(t, activeChannel("checkout", 1, 1, 0, "order"))
+	provider, caller := w.startWithFilters(func(provider, _ *dubbotest.Config) {
+		provider.Overrides.CallLimit = 20
+	})
+	w.awaitConverged(1, provider, caller)
+	eventually.True(t, "the limiter refuses a call", func() bool { return len(caller.Call(hessianIface, "", 10, 1).Errors) > 0 })
+	eventually.True(t, "the provider counts the refusal", func() bool { return sdktest.CountResults(totalsOf(t, provider))["outer failure: refused"] > 0 })
+}
+
 // A caller counts a stream by its end.
 func TestCallerCountsFailedStreams(t *testing.T) {
 	tier.Processes(t)

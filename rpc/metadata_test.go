@@ -126,3 +126,18 @@ func TestProviderRegistersWhenItsMetadataAreReadable(t *testing.T) {
 		t.Error("the provider has registered before it could read its metadata")
 	}
 }
+
+// The wrappers of the metadata report must not hide the definitions of services, which Dubbo Admin reads.
+func TestServiceDefinitionIsPublished(t *testing.T) {
+	tier.Processes(t)
+	t.Parallel()
+	w := newTestRegistry(t)
+	w.registrationMode = dubbotest.Application
+	cfg := w.config("order", "blue")
+	cfg.Provide = []string{hessianIface}
+	w.launch(cfg)
+	eventually.True(t, "Nacos has the definition", func() bool {
+		_, ok := w.nacosServer.Config("dubbo", hessianIface+":::provider:order")
+		return ok
+	})
+}

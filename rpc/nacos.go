@@ -75,6 +75,8 @@ func (r Registry) url() *common.URL {
 		common.WithUsername(r.Username), common.WithPassword(r.Password),
 		common.WithParamsValue(constant.ClientNameKey, extensionName),
 		common.WithParamsValue(constant.RegistryNamespaceKey, r.Namespace),
+		common.WithParamsValue(constant.RegistryAccessKey, r.AccessKey),
+		common.WithParamsValue(constant.RegistrySecretKey, r.SecretKey),
 		common.WithParamsValue(constant.NacosEndpoint, r.Endpoint),
 	)
 	url.Location, _ = r.address() // [Installed.connect] returns the error

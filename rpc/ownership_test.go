@@ -206,7 +206,7 @@ func TestStopOfATestWaitsForItsStartingServer(t *testing.T) {
 	hasBegun := make(chan struct{})
 	server.SetProviderServices(&server.InternalService{Name: "slow", Init: func(*server.ServiceOptions) (*server.ServiceDefinition, bool) {
 		close(hasBegun)
-		time.Sleep(300 * time.Millisecond) // a stop that does not wait is faster
+		time.Sleep(300 * time.Millisecond) // real clock: a stop that does not wait for the server is faster
 		hasEnded.Store(true)
 		return nil, false
 	}})

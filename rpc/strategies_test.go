@@ -45,6 +45,7 @@ var balancers = []string{
 	constant.LoadBalanceKeyP2C,
 	constant.LoadBalanceKeyInterleavedWeightedRoundRobin,
 	constant.LoadBalanceKeyAliasMethod,
+	constant.LoadBalanceKeyAdaptive,
 }
 
 // This test fails if another version of dubbo-go has new strategies or load balancers. Check them

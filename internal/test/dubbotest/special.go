@@ -22,6 +22,7 @@ type Overrides struct {
 	PreferredRegistry string            // address of the preferred registry for calls
 	MetadataAddr      string            // address of the metadata report; "" for that of the registry
 	HasFilters        bool              // it provides and calls with the filters that [Node.CallWith] needs
+	CallLimit         int               // for each interface that it provides, in an hour; 0 for none
 	Tag               string            // of the application
 	CallTag           string            // of its calls
 	StopWait          time.Duration     // the longest wait of its stop for in-flight calls; 0 for the defaults
@@ -70,6 +71,9 @@ func (s *Overrides) serviceOptions() (opts []server.ServiceOption) {
 	}
 	if s.HasFilters {
 		opts = append(opts, server.WithFilter(constant.DefaultServiceFilters+","+providerFilterName))
+	}
+	if s.CallLimit > 0 {
+		opts = append(opts, server.WithTpsLimiter(constant.DefaultKey), server.WithTpsLimitRate(s.CallLimit), server.WithTpsLimitInterval(int(time.Hour.Milliseconds())))
 	}
 	for k, v := range s.Params {
 		opts = append(opts, server.WithParam(k, v))

@@ -10,8 +10,8 @@ import (
 	dubbonacos "dubbo.apache.org/dubbo-go/v3/remoting/nacos"
 )
 
-// noServer is an address that nacos-sdk-go refuses before it opens any connection.
-const noServer = "bluegreen.invalid:0"
+// noServer has neither a host nor a valid port, so nacos-sdk-go refuses it before it creates a client.
+const noServer = ":99999"
 
 // PoolName returns the name under which dubbo-go pools the naming client for the argument of its
 // NewNacosClientByURL, or "" if that is unknown. It sends no request.
