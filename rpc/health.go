@@ -14,15 +14,20 @@ import (
 // healthFilter is a filter of dubbo-go's health service. It answers checks with NOT_SERVING once the process
 // stops.
 //
-// It does not change watches. dubbo-go's callers watch each provider, and those without the SDK would then
-// ignore the address for 30 s, see [Installed.stop].
+// Only the stop of a test changes watches. dubbo-go's callers watch each provider, and those without the SDK would
+// otherwise ignore the address for 30 s, see [Installed.stop]. In a test, the export of the service cannot end before its
+// watches.
 type healthFilter struct {
 	passResponse
 	isStopping *atomic.Bool
+	test       context.Context // ends with the App of a test
 }
 
 // Invoke implements dubbo-go's filter.Filter.
 func (f *healthFilter) Invoke(ctx context.Context, invoker base.Invoker, inv base.Invocation) result.Result {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	defer context.AfterFunc(f.test, cancel)()
 	res := invoker.Invoke(ctx, inv)
 	if !f.isStopping.Load() || res == nil {
 		return res

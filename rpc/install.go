@@ -70,6 +70,8 @@ type Installed struct {
 	weight           atomic.Value // string: the provider's weight, as dubbo-go registers it for interfaces
 	runningHandlers  atomic.Int64 // number of running handlers
 
+	test           context.Context // ends when the App of a test has finished its calls
+	endTest        context.CancelFunc
 	isStopping     atomic.Bool
 	stopLimit      time.Duration          // of the process; 0: unknown
 	shutdownConfig *global.ShutdownConfig // mu guards its settings until isStopping is set
@@ -143,6 +145,7 @@ func newInstalled(tracer *tracing.Tracer, cfg config) (*Installed, error) {
 		return nil, err
 	}
 	in := &Installed{tracer: tracer, routers: newRouterFactory(tracer), useRoutingShortcut: useShortcut, isInTest: areTestsRunning()}
+	in.test, in.endTest = context.WithCancel(context.Background())
 	if err := in.takeDubbo(); err != nil {
 		return nil, err
 	}
@@ -184,7 +187,7 @@ func (in *Installed) registerExtensions() {
 	extension.SetFilter(clientFilterName, func() filter.Filter { return &clientFilter{tracer: in.tracer} })
 	extension.SetFilter(providerFilterName, func() filter.Filter { return newProviderFilter(in.tracer, &in.runningHandlers) })
 	extension.SetFilter(handlerFilterName, func() filter.Filter { return &handlerFilter{tracer: in.tracer} })
-	extension.SetFilter(healthFilterName, func() filter.Filter { return &healthFilter{isStopping: &in.isStopping} })
+	extension.SetFilter(healthFilterName, func() filter.Filter { return &healthFilter{isStopping: &in.isStopping, test: in.test} })
 	hash := &workaround.ConsistentHash{}
 	extension.SetLoadbalance(constant.LoadBalanceKeyConsistentHashing, func() loadbalance.LoadBalance { return hash })
 	tags := workaround.TagSource(in.routers.classifier.tagOf)

@@ -55,7 +55,8 @@ func (p listenerProtocol) Export(invoker base.Invoker) base.Exporter {
 	exporter := p.Protocol.Export(invoker)
 	// dubbo-go exports its metadata services only once in a process.
 	if name := interfaceOfService(invoker.GetURL()); exporter != nil && name != constant.MetadataServiceName && name != constant.MetadataServiceV2Name {
-		p.adapter.endWithTest(exporter.UnExport)
+		url := invoker.GetURL().Clone() // the end of the export clears the original
+		p.adapter.endWithTest(func() { unexport(exporter, url) })
 	}
 	return exporter
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"net"
 	"os"
 	"os/exec"
 	"slices"
@@ -193,6 +194,46 @@ func TestEachTestServesAndCallsThroughItsOwnApp(t *testing.T) {
 				return err
 			})
 		})
+	}
+}
+
+// Stuck is a provider whose calls end with the test.
+type Stuck struct {
+	test     context.Context
+	hasBegun chan struct{}
+}
+
+func (s *Stuck) Wait(context.Context, string) (string, error) {
+	s.hasBegun <- struct{}{}
+	<-s.test.Done()
+	return "", nil
+}
+
+// Each caller watches the health of its provider for as long as it lives, and a handler may hang.
+func TestOpenCallsDoNotBlockTheNextTest(t *testing.T) {
+	tier.Processes(t)
+	if !isInOwnProcess(t) {
+		return
+	}
+	for range 3 {
+		app := must(bluegreen.Start("order", bluegreen.WithSource(must(sdk.NewMemorySource())), bluegreen.WithStopLimit(2*time.Second)))
+		port, stuck := freePort(), &Stuck{t.Context(), make(chan struct{})}
+		instance := newInstance("order", port)
+		provider := must(instance.NewServer())
+		if err := provider.RegisterService(stuck, server.WithInterface("shop.Stuck"), server.WithSerialization(constant.Hessian2Serialization)); err != nil {
+			t.Fatal(err)
+		}
+		go func() { _ = app.Serve(provider.Serve) }() // it returns the call that still runs
+		eventually.True(t, "the server listens", func() bool {
+			c, err := net.Dial("tcp", fmt.Sprint("127.0.0.1:", port))
+			return err == nil && c.Close() == nil
+		})
+		conn := dial(instance, "shop.Stuck", client.WithURL(fmt.Sprint("tri://127.0.0.1:", port)), client.WithRequestTimeout(time.Hour))
+		go func() { _ = conn.CallUnary(t.Context(), []any{""}, new(string), "Wait") }() // it ends with the test
+		eventually.Received(t, "the call has arrived", stuck.hasBegun)
+		if app.Stop() == nil {
+			t.Error("the stop does not name the running call")
+		}
 	}
 }
 

@@ -81,6 +81,7 @@ func (in *Installed) failProbes(context.Context) error {
 // In a test, stop only waits for starting servers and running calls. dubbo-go can shut down only once, and starts no server after that.
 func (in *Installed) stop(ctx context.Context) error {
 	if in.isInTest {
+		defer in.endTest()
 		awaitStartingServers(ctx)
 		return (&workaround.Shutdown{RunningHandlers: &in.runningHandlers}).AwaitHandlers(ctx)
 	}

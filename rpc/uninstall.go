@@ -2,7 +2,9 @@ package rpc
 
 import (
 	"context"
+	"errors"
 	"slices"
+	"time"
 
 	"dubbo.apache.org/dubbo-go/v3/cluster/cluster"
 	"dubbo.apache.org/dubbo-go/v3/cluster/loadbalance"
@@ -41,6 +43,23 @@ func (in *Installed) onUninstall(step func()) {
 func (in *Installed) endWithTest(end func()) {
 	if in.isInTest {
 		in.onUninstall(end)
+	}
+}
+
+// unexportLimit is the time in which the calls of a service must end after the stop of a test has waited for them.
+const unexportLimit = time.Second
+
+// unexport ends the export of a service. triple first waits for all its calls, so a stream that a test has left open
+// would block all later tests. The next test then only needs the name of the service.
+func unexport(exporter base.Exporter, service *common.URL) {
+	ctx, cancel := context.WithTimeout(context.Background(), unexportLimit)
+	defer cancel()
+	go func() {
+		exporter.UnExport()
+		cancel()
+	}()
+	if <-ctx.Done(); errors.Is(ctx.Err(), context.DeadlineExceeded) {
+		_ = common.ServiceMap.UnRegister(interfaceOfService(service), service.Protocol, service.ServiceKey()) // it fails if the export has just ended
 	}
 }
 
