@@ -6,7 +6,7 @@ require (
 	github.com/bluegreen-go/bluegreen v0.0.0
 	github.com/bluegreen-go/bluegreen/benchmarks v0.0.0
 	github.com/cloudwego/kitex v0.17.0
-	github.com/go-kratos/kratos/v2 v2.9.2
+	github.com/go-kratos/kratos/v3 v3.0.0
 	go.opentelemetry.io/otel v1.48.0
 	go.uber.org/goleak v1.3.0
 )
@@ -23,7 +23,8 @@ require (
 	github.com/klauspost/cpuid/v2 v2.2.9 // indirect
 	github.com/kr/text v0.2.0 // indirect
 	github.com/modern-go/reflect2 v1.0.2 // indirect
-	github.com/rogpeppe/go-internal v1.14.1 // indirect
+	github.com/shirou/gopsutil/v3 v3.23.6 // indirect
+	github.com/tklauser/numcpus v0.6.1 // indirect
 	github.com/twitchyliquid64/golang-asm v0.15.1 // indirect
 	github.com/twmb/murmur3 v1.2.2 // indirect
 	go.opentelemetry.io/otel/metric v1.48.0 // indirect

@@ -10,11 +10,11 @@ import (
 
 	"github.com/cloudwego/kitex/pkg/discovery"
 	"github.com/cloudwego/kitex/pkg/loadbalance"
-	kratosregistry "github.com/go-kratos/kratos/v2/registry"
-	"github.com/go-kratos/kratos/v2/selector"
-	"github.com/go-kratos/kratos/v2/selector/p2c"
-	"github.com/go-kratos/kratos/v2/selector/random"
-	"github.com/go-kratos/kratos/v2/selector/wrr"
+	kratosregistry "github.com/go-kratos/kratos/v3/registry"
+	"github.com/go-kratos/kratos/v3/selector"
+	"github.com/go-kratos/kratos/v3/selector/p2c"
+	"github.com/go-kratos/kratos/v3/selector/random"
+	"github.com/go-kratos/kratos/v3/selector/wrr"
 
 	"github.com/bluegreen-go/bluegreen/benchmarks"
 	"github.com/bluegreen-go/bluegreen/internal/registry/balance"

@@ -7,8 +7,8 @@ import (
 	"os"
 	"time"
 
-	"github.com/go-kratos/kratos/v2"
-	"github.com/go-kratos/kratos/v2/transport/grpc"
+	"github.com/go-kratos/kratos/v3"
+	"github.com/go-kratos/kratos/v3/transport/grpc"
 	pb "google.golang.org/grpc/interop/grpc_testing"
 
 	"github.com/bluegreen-go/bluegreen"        // bluegreen

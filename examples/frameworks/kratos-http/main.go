@@ -7,8 +7,8 @@ import (
 	"os"
 	"time"
 
-	"github.com/go-kratos/kratos/v2/transport/grpc"
-	"github.com/go-kratos/kratos/v2/transport/http"
+	"github.com/go-kratos/kratos/v3/transport/grpc"
+	"github.com/go-kratos/kratos/v3/transport/http"
 	pb "google.golang.org/grpc/interop/grpc_testing"
 
 	"github.com/bluegreen-go/bluegreen"        // bluegreen
@@ -21,7 +21,7 @@ func main() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	conn, err := grpc.DialInsecure(context.Background(),
+	conn, err := grpc.NewClient(context.Background(),
 		grpc.WithTimeout(time.Minute),
 		grpc.WithEndpoint("nacos:///order.grpc"),     // bluegreen
 		grpc.WithOptions(bggrpc.DialOptions(app)...), // bluegreen

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/gin-gonic/gin"
-	"github.com/labstack/echo/v4"
+	"github.com/labstack/echo/v5"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/test/bufconn"
@@ -48,7 +48,7 @@ func ownRouters(call func(context.Context)) map[string]http.Handler {
 	gin.SetMode(gin.ReleaseMode)
 	ginRouter, echoRouter := gin.New(), echo.New()
 	ginRouter.GET("/", func(c *gin.Context) { call(c) })
-	echoRouter.GET("/", func(c echo.Context) error { call(c.Request().Context()); return nil })
+	echoRouter.GET("/", func(c *echo.Context) error { call(c.Request().Context()); return nil })
 	return map[string]http.Handler{
 		"net/http": http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { call(r.Context()) }), "gin": ginRouter, "echo": echoRouter,
 	}

@@ -7,7 +7,7 @@ import (
 	"github.com/gin-gonic/gin"
 	"github.com/go-chi/chi/v5"
 	"github.com/gorilla/mux"
-	"github.com/labstack/echo/v4"
+	"github.com/labstack/echo/v5"
 	"go.opentelemetry.io/contrib/instrumentation/net/http/otelhttp"
 
 	"github.com/bluegreen-go/bluegreen"
@@ -81,7 +81,7 @@ func newEcho(buy http.Handler) http.Handler {
 	e := echo.New()
 	// snippet: otel-echo
 	e.Use(func(next echo.HandlerFunc) echo.HandlerFunc {
-		return func(c echo.Context) error {
+		return func(c *echo.Context) error {
 			bluegreen.Route(c.Request().Context(), c.Path())
 			return next(c)
 		}
