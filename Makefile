@@ -130,7 +130,7 @@ upstream-releases upstream-branches:
 	test -z "$$failed"
 
 DIRECT_REQUIREMENTS = $(shell awk 'NF == 2 && $$2 ~ /^v[0-9]/ {print $$1}' go.mod)
-upstream-requirements: export GOFLAGS += -modfile=$(CURDIR)/bin/upstream.mod -mod=mod
+upstream-requirements: export GOFLAGS := $(shell $(GO) env GOFLAGS) -modfile=$(CURDIR)/bin/upstream.mod -mod=mod
 upstream-requirements:
 	mkdir -p bin && cp go.mod bin/upstream.mod && cp go.sum bin/upstream.sum
 	$(GO) get $(DIRECT_REQUIREMENTS:%=%@upgrade)
