@@ -192,7 +192,7 @@ func splitIntoRounds(packages []string, processors int) (rounds [][]string) {
 		switch _, suite, _ := strings.Cut(p, "/integration/"); suite {
 		case "journeys", "panel": // each of their tests is a whole release
 			rounds = append(rounds, []string{"-parallel", strconv.Itoa(processors + 1), p})
-		case "javaservice", "dubbogo", "mqkinds":
+		case "javaservice", "dubbogo", "mqkinds", "upgrade":
 			rounds = append(rounds, []string{p})
 		default:
 			light = append(light, p)

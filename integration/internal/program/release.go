@@ -19,8 +19,8 @@ func (c Command) ReleasedPath() (string, error) {
 	return exe + "-released", err
 }
 
-// BuildReleased compiles the command in a copy of the last release. The copy gets the current version of one folder,
-// which must contain the command. BuildReleased needs the Git history, and does nothing if [Released] is empty.
+// BuildReleased compiles the command in a copy of the last release. The copy gets the current version of one folder.
+// BuildReleased needs the Git history, and does nothing if [Released] is empty.
 func (c Command) BuildReleased(ctx context.Context, folder string) error {
 	exe, err := c.ReleasedPath()
 	if err != nil || Released == "" {
@@ -36,14 +36,16 @@ func (c Command) BuildReleased(ctx context.Context, folder string) error {
 	})
 }
 
-// DownloadReleasedModules downloads the modules that this module required in the last release, so that
-// [Command.BuildReleased] needs no network. It must run in the directory of this module.
+// DownloadReleasedModules downloads the modules that this module and the service of the journeys required in the
+// last release, so that [Command.BuildReleased] needs no network. It must run in the directory of this module.
 func DownloadReleasedModules(ctx context.Context) error {
 	if Released == "" {
 		return nil
 	}
 	return inRelease(ctx, "..", func(release string) error {
-		return run(ctx, filepath.Join(release, "integration"), "go", "mod", "download")
+		return errors.Join(
+			run(ctx, filepath.Join(release, "integration"), "go", "mod", "download"),
+			run(ctx, filepath.Join(release, "internal/test/journey/service"), "go", "mod", "download"))
 	})
 }
 

@@ -143,7 +143,7 @@ func (u *unit) crashAndRestart() {
 func (u *unit) runOnce(ctx context.Context, version string) {
 	m, role := u.machine, u.role
 	role.FaultFiles = []string{m.path(faultFile(role.Name, version)), m.path(faultFile(u.name(), u.host))}
-	cmd := m.command(ctx, cmp.Or(role.Program, "service"))
+	cmd := m.command(ctx, programOf(role, version))
 	if u.host != "" {
 		wrapper := onHost(ctx, u.host, cmd.Path)
 		cmd.Path, cmd.Args = wrapper.Path, wrapper.Args
@@ -177,6 +177,13 @@ func (u *unit) runOnce(ctx context.Context, version string) {
 	if code != 0 || ctx.Err() == nil {
 		m.t.Errorf("%s %s ended with exit code %d; want 0, and only after SIGTERM", u.name(), version, code)
 	}
+}
+
+func programOf(role script.Role, version string) string {
+	if version == Old && role.OldProgram != "" {
+		return role.OldProgram
+	}
+	return cmp.Or(role.Program, "service")
 }
 
 // onHost returns a command that runs a program under another host name. It needs Linux.

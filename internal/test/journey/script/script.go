@@ -65,6 +65,8 @@ type Service struct {
 	// Program replaces the program service. It listens at the address in the variable LISTEN, and
 	// adds the variable NAME to its answers.
 	Program string
+	// OldProgram replaces the program service in the version v1.
+	OldProgram string
 	// IsJava means that Program is a Java service without the SDK. The journey runs a guard for it.
 	IsJava bool
 	// Hosts names the hosts, each of which has one process of each colour; nil: this machine.
