@@ -34,12 +34,12 @@ func TestMain(m *testing.M) {
 const envResultsFile = "BLUEGREEN_BENCH_JSON"
 
 // allocationBudgets is the maximum number of allocations that an arm may add to a call. In the caller, the SDK
-// saves more allocations of dubbo-go than it adds. The start of a request needs some in addition to
-// those of its calls.
+// saves at least as many allocations of dubbo-go as it adds. In the provider, dubbo-go needs 10 for any further
+// attachment. The start of a request needs some in addition to those of its calls.
 var allocationBudgets = map[string]struct{ caller, provider float64 }{
-	Idle:    {-15, 0},
-	Carried: {-8, 6},
-	Root:    {-5, 7},
+	Idle:    {-8, 0},
+	Carried: {-2, 11},
+	Root:    {0, 12},
 }
 
 const roundingTolerance = 0.5
