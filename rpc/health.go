@@ -14,9 +14,9 @@ import (
 // healthFilter is a filter of dubbo-go's health service. It answers checks with NOT_SERVING once the process
 // stops.
 //
-// Only the stop of a test changes watches. dubbo-go's callers watch each provider, and those without the SDK would
-// otherwise ignore the address for 30 s, see [Installed.stop]. In a test, the export of the service cannot end before its
-// watches.
+// It does not change the status in watches. dubbo-go's callers watch each provider, and those without the SDK would
+// then ignore the address for 30 s, see [Installed.stop]. The stop of a test ends the watches, because the export of the
+// service waits for them.
 type healthFilter struct {
 	passResponse
 	isStopping *atomic.Bool

@@ -24,14 +24,8 @@ func Declare(l *Library) *Library {
 func Losses() (losses []Loss) {
 	for _, l := range declared {
 		if !l.IsKnown() {
-			losses = append(losses, l.NewLoss(l.obstacle, l.UnknownVersionImpact))
+			losses = append(losses, Loss{Module: l.Module, Version: l.linkedVersion, Reason: l.obstacle.Error(), Effect: l.UnknownVersionImpact})
 		}
 	}
 	return losses
-}
-
-// NewLoss returns a loss with the module and the linked version of the library.
-func (l *Library) NewLoss(reason error, effect string) Loss {
-	l.IsKnown() // determines the version
-	return Loss{Module: l.Module, Version: l.linkedVersion, Reason: reason.Error(), Effect: effect}
 }
