@@ -2,6 +2,7 @@ module github.com/bluegreen-go/bluegreen
 
 go 1.27.0
 
+// dubbo-go links the client of etcd, and requires v3.5.7, which has the advisory GO-2026-6107.
 require (
 	dubbo.apache.org/dubbo-go/v3 v3.3.3
 	github.com/apache/dubbo-go-hessian2 v1.13.4
@@ -16,7 +17,7 @@ require (
 	github.com/nacos-group/nacos-sdk-go/v2 v2.3.6
 	github.com/netresearch/go-cron v0.19.0
 	github.com/pelletier/go-toml/v2 v2.4.3
-	github.com/pierrec/lz4 v2.6.1+incompatible
+	github.com/pierrec/lz4/v4 v4.2.1
 	github.com/prometheus/client_golang v1.25.0
 	github.com/prometheus/common v0.75.0
 	github.com/sirupsen/logrus v1.10.3
@@ -45,7 +46,6 @@ require (
 	pgregory.net/rapid v1.3.0
 )
 
-// dubbo-go links the client of etcd, and requires v3.5.7, which has the advisory GO-2026-6107.
 require (
 	contrib.go.opencensus.io/exporter/ocagent v0.7.0 // indirect
 	github.com/RoaringBitmap/roaring v1.2.3 // indirect
@@ -146,6 +146,7 @@ require (
 	github.com/pandatix/go-abnf v0.5.5 // indirect
 	github.com/patrickmn/go-cache v2.1.0+incompatible // indirect
 	github.com/pelletier/go-toml v1.9.3 // indirect
+	github.com/pierrec/lz4 v2.6.1+incompatible // indirect
 	github.com/pkg/errors v0.9.1 // indirect
 	github.com/polarismesh/polaris-go v1.3.0 // indirect
 	github.com/power-devops/perfstat v0.0.0-20210106213030-5aafc221ea8c // indirect
