@@ -73,10 +73,16 @@ var (
 )
 
 // The reasons for differences from the last release.
-var acceptsClientName = &reason{
-	situation: "a registry of dubbo-go has the parameter `remote-client-name`",
-	reference: released, allows: outcome{providerStart: runs, providerReadiness: ready, callerStart: runs, callerReadiness: ready, firstCall: succeeds},
-}
+var (
+	acceptsClientName = &reason{
+		situation: "a registry of dubbo-go has the parameter `remote-client-name`",
+		reference: released, allows: outcome{providerStart: runs, providerReadiness: ready, callerStart: runs, callerReadiness: ready, firstCall: succeeds},
+	}
+	endsWithoutPanic = &reason{
+		situation: "the registry of a dubbo-go caller has an invalid port",
+		reference: released, allows: outcome{callerStart: ends},
+	}
+)
 
 // tools/docs checks that the Chinese page has as many rows.
 func TestManualListsEachReason(t *testing.T) {

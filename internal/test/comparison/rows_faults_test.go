@@ -67,7 +67,7 @@ var faultRows = []row{
 		name: "second registry is down", caller: otherRegistry("address: '<second>'"), prepare: func(tr *trial) { tr.second.Refuse(true) },
 		failsWithoutSDK: true, reasons: []*reason{usesOtherRegistry},
 	},
-	{name: "address with an invalid port", registry: "address: '<nacos>x', " + onlyRegistry, order: together, failsWithoutSDK: true, cause: "invalid port"},
+	{name: "address with an invalid port", registry: "address: '<nacos>x', " + onlyRegistry, order: together, failsWithoutSDK: true, cause: "invalid port", reasons: []*reason{endsWithoutPanic}},
 
 	{name: "provider is late", order: providerLate, failsWithoutSDK: true},
 	{name: "provider is late without the check", caller: "consumer: {check: false}", order: providerLate, failsWithoutSDK: true},

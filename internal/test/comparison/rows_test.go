@@ -79,11 +79,13 @@ var settingRows = []row{
 	{name: "other name of the application", provider: "application: {name: shop-order}", cause: "shop-order", reasons: []*reason{refusesSetting}},
 	{name: "no name of the application", registry: byApplication, provider: "application: null"},
 	{name: "other settings of the application", registry: byApplication, both: "application: {organization: shop, module: sales, owner: sales, environment: live, version: '1', tag: ''}"},
+	{name: "QoS server", provider: `application: {qos-enable: true, qos-host: 127.0.0.1, qos-port: '<other port>', qos-check: true, qos-accept-foreign-ip: false,
+  qos-accept-foreign-ip-whitelist: '', qos-anonymous-access-permission-level: PUBLIC, qos-anonymous-allow-commands: ready}`},
 	{name: "metadata over triple", registry: byApplication, provider: "application: {metadata-service-protocol: tri, metadata-service-port: '<other port>'}"},
 	{name: "remote metadata", registry: byApplication, both: "application: {metadata-type: remote}"},
 	{
 		name: "metadata in another Nacos", registry: byApplication + ", " + onlyRegistry,
-		both: "application: {metadata-type: remote}\nmetadata-report: {protocol: nacos, address: '<second>'}",
+		both: "application: {metadata-type: remote}\nmetadata-report: {protocol: nacos, address: '<second>', report-definition: false}",
 	},
 	{
 		name: "registry from a configuration centre", both: noRegistry + "\nconfig-center: {protocol: nacos, address: '<second>', data-id: shop.yaml, group: dubbo}",
