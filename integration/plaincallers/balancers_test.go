@@ -17,7 +17,7 @@ import (
 // TestWhichBalancersFollowWeights needs no server, because load balancers read the weight from the
 // URL of the instance.
 func TestWhichBalancersFollowWeights(t *testing.T) {
-	table := newResultTable("balancers", "dubbo-go 3.3.2, balancer")
+	table := newResultTable("balancers", "dubbo-go 3.3.3, balancer")
 	for _, name := range []string{
 		constant.LoadBalanceKeyRandom, constant.LoadBalanceKeyRoundRobin, constant.LoadBalanceKeyLeastActive,
 		constant.LoadBalanceKeyAliasMethod, constant.LoadBalanceKeyInterleavedWeightedRoundRobin,

@@ -107,7 +107,7 @@ func (f *processGroup) startGoCallers(t *testing.T) {
 				App: "plain-caller", WithoutSDK: true, Registry: f.server.Addr(), Mode: mode, Balancer: balancer, Consume: []string{f.interfaceName},
 			})
 			nodes = append(nodes, n)
-			f.callers = append(f.callers, &caller{"dubbo-go 3.3.2", mode, balancer, goCallFunc(n)})
+			f.callers = append(f.callers, &caller{"dubbo-go 3.3.3", mode, balancer, goCallFunc(n)})
 		}
 	}
 	for _, n := range nodes {
