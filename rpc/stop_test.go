@@ -51,7 +51,7 @@ func TestWarnsIfTheStopLimitShortensTheWaits(t *testing.T) {
 }
 
 func TestReadinessProbeFailsAtTheStop(t *testing.T) {
-	probe.Init(&probe.Config{Enabled: true, UseInternalState: true, Port: "-1"}) // an invalid port, so that no server listens
+	probe.UseInternalState()
 	probe.SetReady(true)
 	if err := probe.CheckReadiness(t.Context()); err != nil {
 		t.Fatal(err)

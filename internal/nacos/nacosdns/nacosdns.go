@@ -14,11 +14,11 @@ import (
 	"sync"
 
 	"google.golang.org/grpc/resolver"
-	"google.golang.org/grpc/resolver/dns"
+	_ "google.golang.org/grpc/resolver/dns" // registers the resolver before this package wraps it
 )
 
 // grpc-go allows resolver.Register only during initialization, because its table has no lock.
-func init() { resolver.Register(&builder{Builder: resolver.Get(dns.NewBuilder().Scheme())}) }
+func init() { resolver.Register(&builder{Builder: resolver.Get("dns")}) }
 
 // builder builds the resolvers of the builder that it wraps, without service configs for Nacos.
 type builder struct {
