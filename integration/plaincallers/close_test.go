@@ -17,7 +17,7 @@ import (
 func (f *processGroup) drainBlueUnderLoad(t *testing.T) {
 	t.Helper()
 	// The caller starts while only green is listed; startGoCallers has the reason.
-	even := &caller{"dubbo-go 3.3.3", dubbotest.Interface, "interleavedweightedroundrobin", nil}
+	even := &caller{"dubbo-go 3.3.3", dubbotest.Interface, "p2c", nil}
 	even.makeCalls = goCallFunc(dubbotest.Start(t, dubbotest.Config{
 		App: "plain-caller", WithoutSDK: true, Registry: f.server.Addr(), Mode: even.discoveryMode, Balancer: even.balancer, Consume: []string{f.interfaceName},
 	}))

@@ -25,7 +25,6 @@ func newTestCluster(t *testing.T, addr string) *testCluster {
 		return dubbotest.Spawn(t, cfg)
 	}
 	s.rules.Publish(activeChannel(shareSequence[0], sdk.Full))
-	s.lastWeights = sdk.PerColor[int]{Blue: 100, Green: 100}
 	provider := dubbotest.Config{App: service, Mode: dubbotest.All, Provide: []string{iface}}
 	provider.Color = "blue"
 	s.blue = node(provider)
@@ -34,7 +33,7 @@ func newTestCluster(t *testing.T, addr string) *testCluster {
 	s.blue.AwaitReady()
 	s.green.AwaitReady()
 	rulestest.AwaitProvider(t, addr, iface)
-	s.awaitWeights(s.lastWeights) // wait first: a plain caller that subscribes between the two updates may miss the second one
+	s.awaitWeights(sdk.PerColor[int]{Blue: 100, Green: 100}) // wait first: a plain caller that subscribes between the two updates may miss the second one
 	for _, mode := range []string{dubbotest.Interface, dubbotest.Application} {
 		cfg := dubbotest.Config{App: "leak-caller", Mode: mode, Consume: []string{iface}, Retries: 2}
 		s.callers = append(s.callers, &caller{Node: node(cfg), name: "with the SDK, " + mode})

@@ -41,7 +41,6 @@ type testCluster struct {
 	watcher     *watcher
 	blue, green *dubbotest.Node
 	callers     []*caller
-	lastWeights sdk.PerColor[int] // last published weights
 	publishedAt time.Time
 }
 
@@ -50,12 +49,8 @@ func Run(t *testing.T, target Target) {
 	s := newTestCluster(t, target.Addr)
 	s.publishShareChanges(0, warmUpChanges)
 	s.awaitResources("begin", func(*caller, dubbotest.Resources) error { return nil })
-	written := s.publishShareChanges(warmUpChanges, target.Changes)
-	what := fmt.Sprintf("%d rule changes, %d weight changes of a provider", target.Changes-warmUpChanges, written)
-	s.awaitResources(what, func(c *caller, now dubbotest.Resources) error {
-		if c.Cfg.WithoutSDK {
-			return s.checkExpectedConnGrowth(c, now, written)
-		}
+	s.publishShareChanges(warmUpChanges, target.Changes)
+	s.awaitResources(fmt.Sprintf("%d rule changes", target.Changes-warmUpChanges), func(c *caller, now dubbotest.Resources) error {
 		return s.checkNoGrowth(c, now, 0)
 	})
 	for range target.Cycles {
@@ -98,38 +93,18 @@ func (s *testCluster) checkNoGrowth(c *caller, now dubbotest.Resources, conns in
 	return nil
 }
 
-// checkExpectedConnGrowth returns an error if the connections of a plain caller differ from integration/plaincallers/README.md: it
-// keeps one more connection for each new weight of a provider.
-func (s *testCluster) checkExpectedConnGrowth(c *caller, now dubbotest.Resources, written int) error {
-	more := s.countProviderConns(now) - s.countProviderConns(c.lastResources)
-	if c.lastResources.Conns == nil || more >= written*9/10 && more <= written*11/10 {
-		return nil
-	}
-	return fmt.Errorf("%d connections more than before, want about %d: if dubbo-go closes them now, integration/plaincallers/README.md has to say so", more, written)
-}
-
 // shareSequence are published in turn. Each changes at least one weight.
 var shareSequence = []sdk.PerColor[int]{{Blue: 1, Green: 1}, {Blue: 1, Green: 2}, {Blue: 2, Green: 1}, {Blue: 1, Green: 4}, {Blue: 4, Green: 1}}
 
-// publishShareChanges publishes the changes number from to to-1. It returns how often the weight of a provider
-// has changed.
-func (s *testCluster) publishShareChanges(from, to int) (written int) {
+// publishShareChanges publishes the changes number from to to-1.
+func (s *testCluster) publishShareChanges(from, to int) {
 	s.t.Helper()
 	for i := from; i < to; i++ {
 		split := shareSequence[(i+1)%len(shareSequence)]
 		most := max(split.Blue, split.Green)
 		weights := sdk.PerColor[int]{Blue: 100 * split.Blue / most, Green: 100 * split.Green / most}
-		written += oneIfDifferent(weights.Blue, s.lastWeights.Blue) + oneIfDifferent(weights.Green, s.lastWeights.Green)
 		s.publish(split, sdk.Full, weights)
 	}
-	return written
-}
-
-func oneIfDifferent(a, b int) int {
-	if a != b {
-		return 1
-	}
-	return 0
 }
 
 // drainAndReopenBlue removes blue from the registry and registers it again.
@@ -151,7 +126,6 @@ func (s *testCluster) publish(share sdk.PerColor[int], blue sdk.Stage, weights s
 	<-time.After(time.Until(s.publishedAt.Add(minChangeInterval)))
 	s.publishedAt = time.Now()
 	s.rules.Publish(activeChannel(share, blue))
-	s.lastWeights = weights
 	s.awaitWeights(weights)
 }
 
