@@ -2,6 +2,7 @@ package rpc
 
 import (
 	"maps"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -146,18 +147,19 @@ func toBalanceInstance(url *common.URL) balance.Instance {
 	return balance.Instance{Weight: weight, StartedAt: since, Warmup: warmup, Load: &p.load}
 }
 
-// startTimeOf returns the start time of an instance, and the time unit of its record: seconds for Go,
-// milliseconds for Java. The time is zero if the record has none. In this case dubbo-go fills in
-// the caller's own start time and marks the URL.
+// startTimeOf returns the start time of an instance, and the unit of its warm-up: seconds for Go,
+// milliseconds for Java. The time is zero if the record has none. The parameter timestamp is of no use:
+// if the record has none, it is the caller's own start.
 func startTimeOf(url *common.URL) (since time.Time, unit time.Duration) {
-	own := true
-	url.RangeParams(func(key, _ string) bool {
-		own = key != constant.RemoteTimestampKey
-		return own
-	})
-	n := url.GetParamInt(constant.TimestampKey, 0)
+	if n := url.GetParamInt(constant.InstanceTimestampKey, 0); n > 0 { // by application, in milliseconds for both
+		if strings.HasPrefix(url.GetParam(constant.ReleaseKey, ""), "dubbo-golang-") {
+			return time.UnixMilli(n), time.Second
+		}
+		return time.UnixMilli(n), time.Millisecond
+	}
+	n := url.GetParamInt(constant.RemoteTimestampKey, 0)
 	switch {
-	case !own || n <= 0:
+	case n <= 0:
 		return time.Time{}, time.Second
 	case n > 1e11:
 		return time.UnixMilli(n), time.Millisecond

@@ -133,6 +133,10 @@ func TestBalancerDropsListsOfReplacedGroups(t *testing.T) {
 
 func TestBalancerAppliesWarmUp(t *testing.T) {
 	now := time.Now()
+	halfwayMs := fmt.Sprint(now.Add(-5 * time.Minute).UnixMilli())
+	reference := common.NewURLWithOptions( // of a caller that has just started
+		common.WithParamsValue(constant.TimestampKey, fmt.Sprint(now.Unix())), common.WithParamsValue(constant.ReleaseKey, "dubbo-golang-3.3.3"),
+	)
 	for _, c := range []struct {
 		name   string
 		params map[string]string
@@ -142,16 +146,18 @@ func TestBalancerAppliesWarmUp(t *testing.T) {
 		{"Go, just started", map[string]string{"timestamp": fmt.Sprint(now.Unix())}, 1, 10},
 		{"Go, halfway", map[string]string{"timestamp": fmt.Sprint(now.Add(-5 * time.Minute).Unix())}, 45, 60},
 		{"Go, its own warm-up", map[string]string{"timestamp": fmt.Sprint(now.Add(-5 * time.Minute).Unix()), "warmup": "300"}, 100, 100},
-		{"Java, halfway", map[string]string{"timestamp": fmt.Sprint(now.Add(-5 * time.Minute).UnixMilli())}, 45, 60},
-		{"Java, its own warm-up", map[string]string{"timestamp": fmt.Sprint(now.Add(-5 * time.Minute).UnixMilli()), "warmup": "300000"}, 100, 100},
+		{"Java, halfway", map[string]string{"timestamp": halfwayMs, "release": "3.3.2"}, 45, 60},
+		{"Java, its own warm-up", map[string]string{"timestamp": halfwayMs, "release": "3.3.2", "warmup": "300000"}, 100, 100},
+		{"Go by application, halfway", map[string]string{"instance.timestamp": halfwayMs, "release": "dubbo-golang-3.3.3"}, 45, 60},
+		{"Go by application, its own warm-up", map[string]string{"instance.timestamp": halfwayMs, "release": "dubbo-golang-3.3.3", "warmup": "1200"}, 20, 30},
+		{"Java by application, its own warm-up", map[string]string{"instance.timestamp": halfwayMs, "release": "3.3.2", "warmup": "1200000"}, 20, 30},
 		{"no start", nil, 100, 100},
-		{"the caller's start", map[string]string{"timestamp": fmt.Sprint(now.Unix()), "remote.timestamp": ""}, 100, 100},
 	} {
 		url := instancesWithWeights(100)[0].GetURL()
 		for k, v := range c.params {
 			url.SetParam(k, v)
 		}
-		if got, _ := toBalanceInstance(url).WeightAt(now); got < c.low || got > c.high {
+		if got, _ := toBalanceInstance(url.MergeURL(reference)).WeightAt(now); got < c.low || got > c.high {
 			t.Errorf("%s: weight %d, want %d to %d", c.name, got, c.low, c.high)
 		}
 	}
