@@ -6,6 +6,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/bluegreen-go/bluegreen/integration/javacaller"
 	"github.com/bluegreen-go/bluegreen/integration/nacos"
@@ -76,6 +77,7 @@ func (f *processGroup) startProvider(t *testing.T, color string) *dubbotest.Node
 	return dubbotest.Start(t, dubbotest.Config{
 		App: f.service, Color: color, WithoutSDK: color == "", Registry: f.server.Addr(), RulesGroup: f.service,
 		Mode: f.registrationMode, Provide: []string{f.interfaceName}, SkipStopNotice: true,
+		Overrides: dubbotest.Overrides{WarmUp: time.Second}, // otherwise callers prefer the older provider for 10 minutes
 	})
 }
 

@@ -25,6 +25,7 @@ type Overrides struct {
 	CallLimit         int               // for each interface that it provides, in an hour; 0 for none
 	Tag               string            // of the application
 	CallTag           string            // of its calls
+	WarmUp            time.Duration     // of the interfaces that it provides; 0 for the default
 	StopWait          time.Duration     // the longest wait of its stop for in-flight calls; 0 for the defaults
 
 	Routers map[string]*global.RouterConfig // of its calls, by interface
@@ -68,6 +69,9 @@ func (s *Overrides) serviceOptions() (opts []server.ServiceOption) {
 	}
 	if s.Version != "" {
 		opts = append(opts, server.WithVersion(s.Version))
+	}
+	if s.WarmUp > 0 {
+		opts = append(opts, server.WithWarmUp(s.WarmUp))
 	}
 	if s.HasFilters {
 		opts = append(opts, server.WithFilter(constant.DefaultServiceFilters+","+providerFilterName))
