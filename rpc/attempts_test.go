@@ -35,14 +35,16 @@ func TestAttemptsKeepTheirColour(t *testing.T) {
 		calls   int
 		want    [2]int // calls at the two nodes of the colour, ascending; -1: any
 		sum     int
+		failed  int  // calls that return an error
 		waits   bool // another attempt follows after the call has returned
 	}{
-		{constant.ClusterKeyForking, "", calls, [2]int{calls, calls}, 2 * calls, false},
-		{constant.ClusterKeyAvailable, "", calls, [2]int{0, calls}, calls, false},
-		{constant.ClusterKeyFailsafe, "@fail(1000)", calls, [2]int{-1, -1}, calls, false},
+		// The first reply cancels the other attempt, which may then never arrive. After a failure it goes on.
+		{constant.ClusterKeyForking, "@fail(1000)", calls, [2]int{calls, calls}, 2 * calls, calls, false},
+		{constant.ClusterKeyAvailable, "", calls, [2]int{0, calls}, calls, 0, false},
+		{constant.ClusterKeyFailsafe, "@fail(1000)", calls, [2]int{-1, -1}, calls, 0, false},
 		// dubbo-go v3.3.3 makes one more attempt for its clients, whatever "retries" says. This
 		// case must be the last one: nothing reports that the second attempt was the last one.
-		{constant.ClusterKeyFailback, "@fail(1000)", 1, [2]int{1, 1}, 2, true},
+		{constant.ClusterKeyFailback, "@fail(1000)", 1, [2]int{1, 1}, 2, 0, true},
 	} {
 		t.Run(c.cluster, func(t *testing.T) {
 			before := map[*dubbotest.Node]int{}
@@ -50,8 +52,8 @@ func TestAttemptsKeepTheirColour(t *testing.T) {
 				before[n] = startedRequests(n)
 			}
 			got := gateway.CallInOneRequest("x.order@"+c.cluster, c.plan, c.calls, 1)
-			if sum(got.Replies) != c.calls || len(got.Errors) > 0 {
-				t.Errorf("replies %v, errors %v; want %d replies", got.Replies, got.Errors, c.calls)
+			if sum(got.Replies) != c.calls-c.failed || sum(got.Errors) != c.failed {
+				t.Errorf("replies %v, errors %v; want %d replies and %d errors", got.Replies, got.Errors, c.calls-c.failed, c.failed)
 			}
 			if f := gateway.State().Channels[0].InFlight; c.waits && f.Blue+f.Green != 1 {
 				t.Errorf("%+v in flight while a further attempt is to come, want 1", f)
