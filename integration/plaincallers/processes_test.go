@@ -74,11 +74,14 @@ func newProcessGroup(t *testing.T, mode string, providers int) *processGroup {
 // startProvider starts a provider. It has the SDK if it has a colour.
 func (f *processGroup) startProvider(t *testing.T, color string) *dubbotest.Node {
 	t.Helper()
-	return dubbotest.Start(t, dubbotest.Config{
+	cfg := dubbotest.Config{
 		App: f.service, Color: color, WithoutSDK: color == "", Registry: f.server.Addr(), RulesGroup: f.service,
 		Mode: f.registrationMode, Provide: []string{f.interfaceName}, SkipStopNotice: true,
-		Overrides: dubbotest.Overrides{WarmUp: time.Second}, // otherwise callers prefer the older provider for 10 minutes
-	})
+	}
+	if !cfg.WithoutSDK { // shares are measured with these; otherwise callers prefer the older provider for 10 minutes
+		cfg.Overrides.WarmUp = time.Second
+	}
+	return dubbotest.Start(t, cfg)
 }
 
 // awaitProvidersListed waits until the registry contains this number of providers under each name.
