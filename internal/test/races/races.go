@@ -1,15 +1,13 @@
-// Command racecheck reads the logs of the race detector in a folder, and fails for each race in which this module
-// makes one of the two accesses without synchronization. It lists the races that libraries cause.
+// Package races reads the reports of the race detector. It tells the races in which this module makes one of the two
+// accesses from those that libraries have with themselves.
 //
 // A file of suppressions cannot tell these apart, because an entry hides a race if it matches either access.
-package main
+package races
 
 import (
 	"fmt"
 	"io"
 	"maps"
-	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -23,37 +21,8 @@ var (
 	moduleFunction = regexp.MustCompile(`(?m)^  ([\w-]+\.[\w.-]+/.*|main\..*)\(\)$`)
 )
 
-func main() {
-	if err := run(os.Args[1:]); err != nil {
-		fmt.Fprintln(os.Stderr, "racecheck:", err)
-		os.Exit(1)
-	}
-}
-
-func run(args []string) error {
-	if len(args) != 1 {
-		return fmt.Errorf("got the arguments %q, want the folder of the logs", args)
-	}
-	files, err := os.ReadDir(args[0])
-	if err != nil {
-		return err
-	}
-	var logs strings.Builder
-	for _, file := range files {
-		text, err := os.ReadFile(filepath.Join(args[0], file.Name())) //nolint:gosec // the developer names the folder
-		if err != nil {
-			return err
-		}
-		logs.Write(text)
-	}
-	if own := printRaces(os.Stdout, logs.String()); own > 0 {
-		return fmt.Errorf("this module takes part in %d races", own)
-	}
-	return nil
-}
-
-// printRaces prints each different race once, and returns how many of them this module takes part in.
-func printRaces(w io.Writer, logs string) (own int) {
+// Print prints each different race once, and returns how many of them this module takes part in.
+func Print(w io.Writer, logs string) (own int) {
 	reports := map[string]string{}
 	for _, report := range strings.Split(logs, "WARNING: DATA RACE")[1:] {
 		functions := accessingFunctions(report)

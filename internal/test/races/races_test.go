@@ -1,4 +1,4 @@
-package main
+package races
 
 import (
 	"io"
@@ -18,6 +18,7 @@ func TestRaceIsOursIfWeMakeEitherAccess(t *testing.T) {
 		want        int
 	}{
 		"we only call the library":      {stackOf(library, own), stackOf("runtime.mapassign", library), 0},
+		"the library prints its client": {stackOf("reflect.maplen", "fmt.Sprintf", library), stackOf("runtime.mapassign", library, own), 0},
 		"we write atomically":           {stackOf(library), stackOf("sync/atomic.StoreInt32", own), 0},
 		"the library writes atomically": {stackOf(own), stackOf("sync/atomic.StoreInt32", library), 1},
 		"we read":                       {stackOf(own, library), stackOf(library), 1},
@@ -26,7 +27,7 @@ func TestRaceIsOursIfWeMakeEitherAccess(t *testing.T) {
 	} {
 		report := "WARNING: DATA RACE\nRead at 0x1 by goroutine 7:\n" + c.read + "Previous write at 0x1 by main goroutine:\n" + c.write +
 			"Goroutine 7 (running) created at:\n" + stackOf(own)
-		if got := printRaces(io.Discard, report+report); got != c.want {
+		if got := Print(io.Discard, report+report); got != c.want {
 			t.Errorf("%s: got %d races of this module, want %d", name, got, c.want)
 		}
 	}

@@ -1,0 +1,41 @@
+// Command racecheck reads the logs of the race detector in a folder, and fails for each race in which this module
+// makes one of the two accesses without synchronization. It lists the races that libraries cause.
+package main
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/bluegreen-go/bluegreen/internal/test/races"
+)
+
+func main() {
+	if err := run(os.Args[1:]); err != nil {
+		fmt.Fprintln(os.Stderr, "racecheck:", err)
+		os.Exit(1)
+	}
+}
+
+func run(args []string) error {
+	if len(args) != 1 {
+		return fmt.Errorf("got the arguments %q, want the folder of the logs", args)
+	}
+	files, err := os.ReadDir(args[0])
+	if err != nil {
+		return err
+	}
+	var logs strings.Builder
+	for _, file := range files {
+		text, err := os.ReadFile(filepath.Join(args[0], file.Name())) //nolint:gosec // the developer names the folder
+		if err != nil {
+			return err
+		}
+		logs.Write(text)
+	}
+	if own := races.Print(os.Stdout, logs.String()); own > 0 {
+		return fmt.Errorf("this module takes part in %d races", own)
+	}
+	return nil
+}
