@@ -64,7 +64,16 @@ type historyCache struct {
 	places documents.ParseCache[*sdk.Channel]
 }
 
+func (*historyCache) placeOf(revision int64) string {
+	return strconv.FormatInt(revision%documents.MaxHistoryEntries, 10)
+}
+
 // parse is like [documents.Entry.Channel]. The caller must not change the result.
 func (c *historyCache) parse(e documents.Entry) (*sdk.Channel, error) {
-	return c.places.Parse(strconv.FormatInt(e.Revision%documents.MaxHistoryEntries, 10), e.Document, sdk.ParseChannel)
+	return c.places.Parse(c.placeOf(e.Revision), e.Document, sdk.ParseChannel)
+}
+
+// add stores the parsed form of a text that will become an entry.
+func (c *historyCache) add(text string, ch *sdk.Channel) {
+	c.places.Store(c.placeOf(ch.Revision), text, ch)
 }

@@ -57,7 +57,7 @@ func loadOperation(ctx context.Context, s *Store, channel string) (*operation, e
 	}
 	doc.Channel = s.settings.withCourse(doc.Channel)
 	shared := s.sharedRoster(channel)
-	stored, err := roster.Load(ctx, s.Documents(), doc.Channel)
+	stored, err := s.state.rosterPages.Load(ctx, s.Documents(), doc.Channel)
 	if err != nil && ctx.Err() == nil {
 		s.settings.Warn(channel, message.OfError(err)) // an abort must continue without the stored roster, too
 	}

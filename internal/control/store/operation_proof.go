@@ -39,7 +39,7 @@ func (op *operation) collectProof(ctx context.Context, next *sdk.Channel) (p tra
 // provenServingRevision returns a revision at which all processes of the colour have converged, if the
 // colour has been in since then. Otherwise it returns 0.
 func (op *operation) provenServingRevision(entries []documents.Entry, color sdk.Color) int64 {
-	since, at := firstServingRevision(entries, op.Doc, color), int64(0)
+	since, at := firstServingRevision(entries, op.Doc, color, op.Storage.state.history.parse), int64(0)
 	op.Roster.WithLock(func(r *roster.Roster) { at = r.LowestConvergedRevision(op.Doc.Channel, color) })
 	if since == 0 || at < since {
 		return 0
@@ -49,7 +49,7 @@ func (op *operation) provenServingRevision(entries []documents.Entry, color sdk.
 
 // firstServingRevision returns the first revision since which the colour has been in without a break, up
 // to doc. It returns 0 if the colour is out in doc. A gap in the history counts as a break.
-func firstServingRevision(entries []documents.Entry, doc Doc, color sdk.Color) int64 {
+func firstServingRevision(entries []documents.Entry, doc Doc, color sdk.Color, parse func(documents.Entry) (*sdk.Channel, error)) int64 {
 	if !fleet.IsColorServing(doc.Channel, color) {
 		return 0
 	}
@@ -58,7 +58,7 @@ func firstServingRevision(entries []documents.Entry, doc Doc, color sdk.Color) i
 		if e.Revision >= doc.Revision {
 			continue
 		}
-		ch, err := e.Channel()
+		ch, err := parse(e)
 		if err != nil || e.Revision != since-1 || !fleet.IsColorServing(ch, color) {
 			break
 		}

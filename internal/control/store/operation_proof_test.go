@@ -44,7 +44,7 @@ func TestFirstServingRevisionStopsAtGapOrOutStage(t *testing.T) {
 		{"no history", nil, doc(5), sdk.Green, 5},
 	}
 	for _, tt := range tests {
-		if got := firstServingRevision(tt.entries, tt.doc, tt.color); got != tt.want {
+		if got := firstServingRevision(tt.entries, tt.doc, tt.color, documents.Entry.Channel); got != tt.want {
 			t.Errorf("%s: got %d, want %d", tt.name, got, tt.want)
 		}
 	}

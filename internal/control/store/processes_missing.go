@@ -75,7 +75,7 @@ func (s *Store) DeclareDead(ctx context.Context, channel, reason string, boots .
 }
 
 // Roster returns the stored roster of the channel's release. It returns nil if there is none or
-// the release has ended.
+// the release has ended. The caller must not change it.
 func (s *Store) Roster(ctx context.Context, channel string) (*roster.Document, error) {
 	doc, err := s.Document(ctx, channel)
 	if err != nil {

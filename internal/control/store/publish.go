@@ -29,7 +29,8 @@ func (s *Store) publishAndArchive(ctx context.Context, ch *sdk.Channel, old stri
 	if err != nil {
 		return Doc{}, message.AboutChannel.NewError(ch.Name, err)
 	}
-	if _, err := sdk.ParseChannelStrict(text); err != nil {
+	parsed, err := sdk.ParseChannelStrict(text)
+	if err != nil {
 		return Doc{}, transition.NewRuleError(transition.RuleS1, ch, err)
 	}
 	if err := s.Documents().Replace(ctx, sdk.ChannelDataID(ch.Name), text, old); err != nil {
@@ -39,6 +40,8 @@ func (s *Store) publishAndArchive(ctx context.Context, ch *sdk.Channel, old stri
 	event := Published{Channel: ch.Name, Revision: ch.Revision, Step: strings.TrimSpace(note.String()), State: ch.State, Share: ch.Share, Stage: ch.Stage, Drained: ch.DrainedColor()}
 	s.settings.emit(event)
 	defer s.newHookRunner().AfterPublish(ctx, event, s.changesTraffic(old, ch))
+	s.state.channels.Store(ch.Name, text, parsed)
+	s.state.history.add(text, parsed)
 	if doc.Index, err = s.Documents().RecordRevision(ctx, ch.Name, ch.Revision); err != nil {
 		return doc, textNotIndexed.NewError(ch.Name, ch.Revision, err)
 	}

@@ -58,7 +58,7 @@ func (s *Store) RegisteredInstances(ctx context.Context, services []string) (all
 
 // loadRoster returns all pages of the stored roster, or nil if there is none.
 func (s *Store) loadRoster(ctx context.Context, ch *sdk.Channel) (*roster.Document, error) {
-	first, err := roster.Load(ctx, s.Documents(), ch)
+	first, err := s.state.rosterPages.Load(ctx, s.Documents(), ch)
 	if err != nil {
 		return nil, err
 	}

@@ -22,7 +22,7 @@ func ShowGlobalFlags(cmd *cobra.Command, names ...string) *cobra.Command {
 	if cmd.Annotations == nil {
 		cmd.Annotations = map[string]string{}
 	}
-	cmd.Annotations[globalFlagsKey] = strings.Join(append(strings.Fields(cmd.Annotations[globalFlagsKey]), names...), " ")
+	cmd.Annotations[globalFlagsKey] += " " + strings.Join(names, " ")
 	return cmd
 }
 

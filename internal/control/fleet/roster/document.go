@@ -104,7 +104,7 @@ func splitKey(key string) (service string, color sdk.Color, err error) {
 }
 
 // Load returns the first page of the stored roster of the channel's release, or nil if there is none.
-func Load(ctx context.Context, docs documents.Client, ch *sdk.Channel) (*Document, error) {
+func (c *PageCache) Load(ctx context.Context, docs documents.Client, ch *sdk.Channel) (*Document, error) {
 	if !ch.IsActive() {
 		return nil, nil
 	}
@@ -112,7 +112,7 @@ func Load(ctx context.Context, docs documents.Client, ch *sdk.Channel) (*Documen
 	if err != nil {
 		return nil, textRosterUnread.NewError(ch.Name, err)
 	}
-	kept, err := parse(ch.Name, text)
+	kept, err := c.parse(catalog.Roster+ch.Name, ch.Name, text)
 	if err != nil || kept == nil || kept.Began > ch.Revision {
 		return nil, err // the roster of a release that was never published
 	}

@@ -68,13 +68,17 @@ func (d *Document) maxBytes() int {
 	return size
 }
 
-// PageCache keeps the pages that were read last, because parsing a large roster takes long. The zero value is
-// ready for concurrent use.
+// PageCache keeps the pages that were read last, because each step reads the roster. Callers must not change its
+// results. The zero value is ready for concurrent use.
 type PageCache struct {
 	pages documents.ParseCache[*Document]
 }
 
-// Complete returns the roster that begins with the result of [Load]. first may be nil.
+func (c *PageCache) parse(id, channel, text string) (*Document, error) {
+	return c.pages.Parse(id, text, func(text string) (*Document, error) { return parse(channel, text) })
+}
+
+// Complete returns the roster that begins with the result of [PageCache.Load]. first may be nil.
 func (c *PageCache) Complete(ctx context.Context, docs documents.Client, first *Document) (*Document, error) {
 	if first == nil || first.Unkept == 0 {
 		return first, nil
@@ -88,7 +92,7 @@ func (c *PageCache) Complete(ctx context.Context, docs documents.Client, first *
 		if err = cmp.Or(err, ctx.Err()); err != nil {
 			return nil, textRosterUnread.NewError(first.Channel, err)
 		}
-		page, err := c.pages.Parse(id, text, func(text string) (*Document, error) { return parse(first.Channel, text) })
+		page, err := c.parse(id, first.Channel, text)
 		if err != nil {
 			docs.Warn(message.OfError(err)) // the next write replaces the page
 			continue

@@ -8,6 +8,7 @@ import (
 	"io"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/control/release/clock"
@@ -124,10 +125,15 @@ func (d *List) setMeasurement(m Measurement) {
 	}
 }
 
+// zipWriters keeps compressors between heartbeats, because each has about 1 MB of tables.
+var zipWriters = sync.Pool{New: func() any { return gzip.NewWriter(nil) }}
+
 // encode compresses the JSON, because a verdict lists each operation of each service.
 func (m Measurement) encode() string {
 	var data bytes.Buffer
-	zip := gzip.NewWriter(&data)
+	zip := zipWriters.Get().(*gzip.Writer)
+	defer zipWriters.Put(zip)
+	zip.Reset(&data)
 	if json.NewEncoder(zip).Encode(m) != nil || zip.Close() != nil {
 		return ""
 	}

@@ -38,8 +38,13 @@ func (r *Record) renderWhole() (string, error) {
 
 // Parse returns the record in the text of a document.
 func Parse(channel, text string) (*Record, error) {
+	return ParseWith(func(into any) error { return yaml.Unmarshal([]byte(text), into) }, channel, text)
+}
+
+// ParseWith is like [Parse], with a function that decodes the text.
+func ParseWith(decode func(into any) error, channel, text string) (*Record, error) {
 	stored := &storedRecord{}
-	if err := yaml.Unmarshal([]byte(text), stored); err != nil {
+	if err := decode(stored); err != nil {
 		return nil, message.AboutRelease.NewError(channel, err)
 	}
 	r := &stored.Record

@@ -35,7 +35,7 @@ func (c Client) Load(ctx context.Context, channel string, known *record.Record) 
 	case known != nil && known.StoredText() == text:
 		return known, nil
 	}
-	rec, err := record.Parse(channel, text)
+	rec, err := record.ParseWith(func(into any) error { return c.Store.Documents().Unmarshal(catalog.Release, text, into) }, channel, text)
 	if err == nil {
 		err = c.ReadDeploymentStart(ctx, rec)
 	}

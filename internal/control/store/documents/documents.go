@@ -10,6 +10,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"go.yaml.in/yaml/v3"
+
 	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/refusal"
 	"github.com/bluegreen-go/bluegreen/internal/wait/pause"
@@ -29,6 +31,7 @@ type Backend interface {
 type SharedState struct {
 	revisionQueue revisionQueue
 	outages       outageLog
+	trees         ParseCache[*yaml.Node]
 
 	hasBackendResponded atomic.Bool // the backend has answered a request
 	lastWrittenContent  sync.Map    // document → the content that a client has published last
