@@ -1,3 +1,3 @@
-// Package kubernetes contains only tests. They check the manifests in this directory and in ../edge
-// with the validation rules of the API server.
+// Package kubernetes contains only tests. They check the scripts in this directory, and what the SDK needs of the
+// manifests here and in ../edge. The tests in controller/e2e send these manifests to a real API server.
 package kubernetes

@@ -11,8 +11,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 )
 
-// TestExampleManifests checks that the manifests of the smallest example are valid and the same for
-// both colours.
+// TestExampleManifests checks that the manifests of the smallest example are the same for both colours.
 func TestExampleManifests(t *testing.T) {
 	file := filepath.Join("..", "..", "examples", "greeter", "kubernetes.yaml")
 	raw, err := os.ReadFile(file)
@@ -21,10 +20,6 @@ func TestExampleManifests(t *testing.T) {
 	}
 	var specs []string
 	for _, o := range decodeManifest(t, file, raw) {
-		errs, err := validateObject(o)
-		if err != nil || len(errs) > 0 {
-			t.Errorf("%v, %v", errs, err)
-		}
 		d := o.(*appsv1.Deployment)
 		color := d.Labels["color"]
 		if d.Labels["channel"] == "" || d.Spec.Template.Labels["channel"] != d.Labels["channel"] {

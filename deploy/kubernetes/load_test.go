@@ -8,42 +8,19 @@ import (
 	"path/filepath"
 	"testing"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	appsv1 "k8s.io/api/apps/v1"
+	autoscalingv2 "k8s.io/api/autoscaling/v2"
+	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
+	networkingv1 "k8s.io/api/networking/v1"
+	policyv1 "k8s.io/api/policy/v1"
 	"k8s.io/apimachinery/pkg/runtime"
-	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/runtime/serializer"
-	"k8s.io/apimachinery/pkg/util/validation/field"
 	"k8s.io/apimachinery/pkg/util/yaml"
-	"k8s.io/kubernetes/pkg/api/legacyscheme"
-	"k8s.io/kubernetes/pkg/apis/apps"
-	_ "k8s.io/kubernetes/pkg/apis/apps/install"
-	appsvalidation "k8s.io/kubernetes/pkg/apis/apps/validation"
-	"k8s.io/kubernetes/pkg/apis/autoscaling"
-	_ "k8s.io/kubernetes/pkg/apis/autoscaling/install"
-	autoscalingvalidation "k8s.io/kubernetes/pkg/apis/autoscaling/validation"
-	"k8s.io/kubernetes/pkg/apis/batch"
-	_ "k8s.io/kubernetes/pkg/apis/batch/install"
-	batchvalidation "k8s.io/kubernetes/pkg/apis/batch/validation"
-	"k8s.io/kubernetes/pkg/apis/core"
-	_ "k8s.io/kubernetes/pkg/apis/core/install"
-	corevalidation "k8s.io/kubernetes/pkg/apis/core/validation"
-	"k8s.io/kubernetes/pkg/apis/networking"
-	_ "k8s.io/kubernetes/pkg/apis/networking/install"
-	networkingvalidation "k8s.io/kubernetes/pkg/apis/networking/validation"
-	"k8s.io/kubernetes/pkg/apis/policy"
-	_ "k8s.io/kubernetes/pkg/apis/policy/install"
-	policyvalidation "k8s.io/kubernetes/pkg/apis/policy/validation"
 )
 
-// manifestObject is one document of a manifest, as the API server would receive it.
-type manifestObject struct {
-	file string
-	runtime.Object
-}
-
-// loadManifests reads all manifests and sets the defaults of the API server. Unknown and duplicate fields
-// are errors.
-func loadManifests(t *testing.T) (all []manifestObject) {
+// loadManifests reads all manifests. Unknown and duplicate fields are errors.
+func loadManifests(t *testing.T) (all []runtime.Object) {
 	t.Helper()
 	files, err := filepath.Glob("*.yaml")
 	if err != nil {
@@ -57,16 +34,19 @@ func loadManifests(t *testing.T) (all []manifestObject) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for _, o := range decodeManifest(t, file, raw) {
-			all = append(all, manifestObject{file, o})
-		}
+		all = append(all, decodeManifest(t, file, raw)...)
 	}
 	return all
 }
 
 func decodeManifest(t *testing.T, file string, raw []byte) (all []runtime.Object) {
 	t.Helper()
-	strict := serializer.NewCodecFactory(legacyscheme.Scheme, serializer.EnableStrict).UniversalDeserializer()
+	scheme := runtime.NewScheme()
+	kinds := runtime.NewSchemeBuilder(appsv1.AddToScheme, autoscalingv2.AddToScheme, batchv1.AddToScheme, corev1.AddToScheme, networkingv1.AddToScheme, policyv1.AddToScheme)
+	if err := kinds.AddToScheme(scheme); err != nil {
+		t.Fatal(err)
+	}
+	strict := serializer.NewCodecFactory(scheme, serializer.EnableStrict).UniversalDeserializer()
 	docs := yaml.NewDocumentDecoder(io.NopCloser(bytes.NewReader(raw)))
 	buf := make([]byte, 1<<20)
 	for {
@@ -81,45 +61,14 @@ func decodeManifest(t *testing.T, file string, raw []byte) (all []runtime.Object
 		if err != nil {
 			t.Fatalf("%s: %v", file, err)
 		}
-		legacyscheme.Scheme.Default(o)
-		o.(metav1.Object).SetNamespace("shop") // as kubectl apply -n does
 		all = append(all, o)
 	}
 }
 
-// validateObject checks an object as the API server does when it is created.
-func validateObject(o runtime.Object) (field.ErrorList, error) {
-	group := o.GetObjectKind().GroupVersionKind().Group
-	internal, err := legacyscheme.Scheme.ConvertToVersion(o, schema.GroupVersion{Group: group, Version: runtime.APIVersionInternal})
-	if err != nil {
-		return nil, err
-	}
-	switch x := internal.(type) {
-	case *apps.Deployment:
-		return appsvalidation.ValidateDeployment(x, corevalidation.GetValidationOptionsFromPodTemplate(&x.Spec.Template, nil)), nil
-	case *autoscaling.HorizontalPodAutoscaler:
-		return autoscalingvalidation.ValidateHorizontalPodAutoscaler(x, autoscalingvalidation.HorizontalPodAutoscalerSpecValidationOptions{MinReplicasLowerBound: 1}), nil
-	case *policy.PodDisruptionBudget:
-		return policyvalidation.ValidatePodDisruptionBudget(x, policyvalidation.PodDisruptionBudgetValidationOptions{}), nil
-	case *batch.Job: // with the label that the server adds to each job
-		if x.Spec.Selector == nil {
-			x.Spec.Selector = &metav1.LabelSelector{MatchLabels: x.Spec.Template.Labels}
-		}
-		manual := true
-		x.Spec.ManualSelector = &manual
-		return batchvalidation.ValidateJobCreate(x, batchvalidation.JobValidationOptions{}), nil
-	case *core.Service:
-		return corevalidation.ValidateServiceCreate(x), nil
-	case *networking.Ingress:
-		return networkingvalidation.ValidateIngressCreate(x), nil
-	}
-	return nil, errors.New("no validation known for this kind")
-}
-
 // objectsOfType returns the objects of one kind.
-func objectsOfType[T runtime.Object](all []manifestObject) (out []T) {
+func objectsOfType[T runtime.Object](all []runtime.Object) (out []T) {
 	for _, o := range all {
-		if x, ok := o.Object.(T); ok {
+		if x, ok := o.(T); ok {
 			out = append(out, x)
 		}
 	}

@@ -15,56 +15,6 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 )
 
-// TestManifestsAreValid checks that the API server would accept every manifest.
-func TestManifestsAreValid(t *testing.T) {
-	all := loadManifests(t)
-	if len(all) < 13 {
-		t.Fatalf("%d objects, want all of them", len(all))
-	}
-	for _, o := range all {
-		name := o.Object.(metav1.Object).GetName()
-		errs, err := validateObject(o.Object)
-		if err != nil {
-			t.Errorf("%s: %s %s: %v", o.file, o.GetObjectKind().GroupVersionKind().Kind, name, err)
-		}
-		for _, e := range errs {
-			t.Errorf("%s: %s %s: %v", o.file, o.GetObjectKind().GroupVersionKind().Kind, name, e)
-		}
-	}
-}
-
-// TestInvalidManifestsAreRejected checks that TestManifestsAreValid can fail. kubectl accepts each of
-// these manifests, but the server refuses it.
-func TestInvalidManifestsAreRejected(t *testing.T) {
-	raw, err := os.ReadFile("order-blue.yaml")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, c := range []struct{ name, old, mutant string }{
-		{"selector that selects other pods", "labels: {app: order, color: blue, channel: checkout, version:", "labels: {app: orders, color: blue, channel: checkout, version:"},
-		{"probe without a time", "periodSeconds: 10", "periodSeconds: -1"},
-		{"mount of a volume that is not there", "{name: cache, mountPath", "{name: cash, mountPath"},
-		{"least above most", "maxReplicas: 12", "maxReplicas: 1"},
-	} {
-		text := strings.Replace(string(raw), c.old, c.mutant, 1)
-		if text == string(raw) {
-			t.Errorf("%s: %q is not in the manifest", c.name, c.old)
-			continue
-		}
-		found := 0
-		for _, o := range decodeManifest(t, c.name, []byte(text)) {
-			errs, err := validateObject(o)
-			if err != nil {
-				t.Fatal(err)
-			}
-			found += len(errs)
-		}
-		if found == 0 {
-			t.Errorf("%s: the server would take it", c.name)
-		}
-	}
-}
-
 // TestManifestsDifferOnlyInColor checks that the manifests of a service differ only in the colour.
 func TestManifestsDifferOnlyInColor(t *testing.T) {
 	read := func(color, other string) string {

@@ -81,7 +81,7 @@ func (c *fakeCluster) addDeployment(service, image, tag string, edits ...func(*a
 		c.t.Fatal(err)
 	}
 	d := decodeManifest(c.t, service, []byte(strings.ReplaceAll(string(raw), "order", service)))[0].(*appsv1.Deployment)
-	*d.Spec.Replicas, d.Spec.Template.Labels["version"], d.Spec.Template.Spec.Containers[0].Image = 3, tag, image+":"+tag
+	d.Spec.Replicas, d.Spec.Template.Labels["version"], d.Spec.Template.Spec.Containers[0].Image = new(int32(3)), tag, image+":"+tag
 	for _, edit := range edits {
 		edit(&d.Spec)
 	}
