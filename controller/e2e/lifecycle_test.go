@@ -66,13 +66,7 @@ func (s *shop) releaseWithDisturbances(v1, v2 manifests) {
 	}
 
 	s.announce("the same manifests again")
-	s.Await("the images of the new code are pinned", func() error { // that changes the generations
-		got := s.kubectl("get", "deployments", "order-blue", "payment-blue", "-o=jsonpath={.items[*].spec.paused} {.items[*].spec.template.spec.containers[0].image}")
-		if strings.Contains(got, "true") || strings.Count(got, "@sha256:") != 2 {
-			return fmt.Errorf("got %q", got)
-		}
-		return nil
-	})
+	s.awaitPinned("order-blue", "payment-blue") // that changes the generations
 	before := s.deploymentGenerations()
 	for line := range strings.Lines(s.kubectlApply(s.render(v2) + channelObject(channelName, "order, payment, stock", manualPlan))) {
 		// kubectl says "configured" for each PodDisruptionBudget with a selector.

@@ -58,7 +58,7 @@ func runTests(m *testing.M) (int, error) {
 	if err := buildPrograms(); err != nil { // here, because it may download modules
 		return 0, err
 	}
-	return netns.Rerun()
+	return netns.RunEachTest()
 }
 
 // imageProgramsDir returns the folder with the programs of an image. The folder stays between runs, so

@@ -80,13 +80,13 @@ func TestReleaseSurvivesADataLossInNacos(t *testing.T) {
 func TestRegisteredInstanceWithoutAReportBlocksTheRelease(t *testing.T) {
 	skipUnlessSoak(t)
 	s, v1 := startAdoptedShop(t, automaticPlan)
-	const group = "DEFAULT_GROUP"
+	const group, record = "DEFAULT_GROUP", "stock.grpc"
 	naming, end, err := (&sources.Registry{Nacos: nacos.Config{Address: nacosAddress}}).Open()
 	must(t, err)
 	defer end()
 	// Its weight is 0, so that no request goes to it.
-	instance := model.Instance{Ip: "127.11.0.1", Port: 8080, Enable: true, Healthy: true, Ephemeral: true, Metadata: map[string]string{registry.KeyColor: "blue"}}
-	_, err = naming.RegisterInstance("stock", group, instance)
+	instance := model.Instance{Ip: "127.11.0.1", Port: 8080, Enable: true, Healthy: true, Ephemeral: true, Metadata: map[string]string{registry.KeyService: "stock", registry.KeyColor: "blue"}}
+	_, err = naming.RegisterInstance(record, group, instance)
 	must(t, err)
 
 	v2 := v1.withTag("v2", "stock")
@@ -94,7 +94,7 @@ func TestRegisteredInstanceWithoutAReportBlocksTheRelease(t *testing.T) {
 	s.awaitBlocker("are in the registry")
 	s.awaitState("Draining", "running", "") // the status names the blocker before the step times out
 	s.awaitServed(v1)
-	_, err = naming.DeregisterInstance("stock", group, instance)
+	_, err = naming.DeregisterInstance(record, group, instance)
 	must(t, err)
 	s.awaitIdle(v2, "completed")
 }

@@ -3,6 +3,7 @@
 package e2e
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -19,6 +20,18 @@ func (s *shop) checkPinned(labels client.MatchingLabels) {
 			s.t.Errorf("pod %s has the image %s, want one with a digest", pod.Name, image)
 		}
 	}
+}
+
+// awaitPinned waits until the Deployments have their digests. The controller pauses them for that change.
+func (s *shop) awaitPinned(deployments ...string) {
+	s.t.Helper()
+	s.Await(fmt.Sprintf("the images of %v are pinned", deployments), func() error {
+		got := s.kubectl(append([]string{"get", "deployments", "-o=jsonpath={.items[*].spec.paused} {.items[*].spec.template.spec.containers[0].image}"}, deployments...)...)
+		if strings.Contains(got, "true") || strings.Count(got, "@sha256:") != len(deployments) {
+			return fmt.Errorf("got %q", got)
+		}
+		return nil
+	})
 }
 
 func TestEachVersionKeepsItsImageWhileTheTagMoves(t *testing.T) {

@@ -142,6 +142,7 @@ func TestRotatedSecretReachesThePods(t *testing.T) {
 	s.awaitIdle(m, "abandoned")
 
 	s.announce("a live Secret needs only a restart")
+	s.awaitPinned("order-blue", "order-green", "payment-blue", "payment-green")
 	rotate("third")
 	s.disturb(func() { s.kubectl("rollout", "restart", "deployment", "-l", v1alpha1.LabelColor); awaitRollout() })
 	s.awaitIdle(m, "abandoned")

@@ -8,7 +8,9 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strings"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
@@ -42,7 +44,7 @@ spec:
 `
 
 // ServeMemoryMetrics serves the resource metrics API for autoscalers until the end of the test. usage
-// returns the bytes of each pod, for the number of pods that a query selects.
+// returns the bytes of each pod, for the number of started pods that a query selects.
 func (c *Cluster) ServeMemoryMetrics(usage func(pods int64) int64) {
 	c.t.Helper()
 	mux := http.NewServeMux()
@@ -87,11 +89,18 @@ func (c *Cluster) serveAPI(mux *http.ServeMux, api, name, kind string) {
 	c.MustRun(fmt.Sprintf(metricsAPIManifests, strings.TrimSuffix(api, "/v1beta1"), server.Listener.Addr().(*net.TCPAddr).Port), "kubectl", "apply", "-f", "-")
 }
 
-// memoryOfPods returns the metrics of the pods that are not being deleted.
+// metricsDelay is the time for which a pod is ready before it has metrics. An autoscaler ignores the load of a pod that
+// it takes for pending, so it must have seen the pod start.
+const metricsDelay = 2 * time.Second
+
+// memoryOfPods returns the metrics of the pods that have started, and are not being deleted.
 func memoryOfPods(pods []corev1.Pod, bytes func(pods int64) int64) (metrics []map[string]any) {
+	hasStarted := func(c corev1.PodCondition) bool {
+		return c.Type == corev1.PodReady && c.Status == corev1.ConditionTrue && time.Since(c.LastTransitionTime.Time) > metricsDelay
+	}
 	var running []corev1.Pod
 	for _, pod := range pods {
-		if pod.DeletionTimestamp == nil {
+		if pod.DeletionTimestamp == nil && slices.ContainsFunc(pod.Status.Conditions, hasStarted) {
 			running = append(running, pod)
 		}
 	}

@@ -1,28 +1,64 @@
 //go:build linux
 
-// Package netns runs a test binary in a network namespace that has only a loopback interface. Fixed
+// Package netns runs each test in a network namespace that has only a loopback interface. Fixed
 // ports do not collide there, and no server can be reached from outside.
 package netns
 
 import (
+	"cmp"
 	"errors"
+	"flag"
 	"fmt"
+	"io"
 	"os"
 	"os/exec"
 	"runtime"
+	"slices"
 	"strings"
+	"sync"
 	"syscall"
 )
 
 // envInsideNamespace marks the process that runs in the namespace.
 const envInsideNamespace = "BLUEGREEN_NETNS_INSIDE"
 
-// IsInside reports whether [Rerun] has started this process.
+// IsInside reports whether [RunEachTest] has started this process.
 func IsInside() bool { return os.Getenv(envInsideNamespace) != "" }
 
-// Rerun runs this program again in a new network namespace and returns its exit code. Without root
+// RunEachTest runs each selected test of this binary in a process and a network namespace of its own, and returns the
+// highest exit code. The flag -parallel limits the number of processes. Call it in TestMain, instead of m.Run.
+func RunEachTest() (code int, err error) {
+	flag.Parse()
+	value := func(name string) any { return flag.Lookup("test." + name).Value.(flag.Getter).Get() }
+	pattern, subtests, _ := strings.Cut(value("run").(string), "/")
+	var names strings.Builder
+	if code, err := rerun(&names, "-test.list="+cmp.Or(pattern, ".")); code != 0 || err != nil {
+		return code, errors.Join(err, fmt.Errorf("failed to list the tests: %s", &names))
+	}
+	var (
+		mu      sync.Mutex
+		running sync.WaitGroup
+	)
+	slots := make(chan struct{}, value("parallel").(int))
+	for name := range strings.FieldsSeq(names.String()) {
+		slots <- struct{}{}
+		running.Go(func() {
+			defer func() { <-slots }()
+			var output strings.Builder
+			testCode, testErr := rerun(&output, slices.Concat(os.Args[1:], []string{"-test.run=^" + name + "$/" + subtests})...)
+			mu.Lock()
+			defer mu.Unlock()
+			fmt.Print(strings.TrimSuffix(output.String(), "PASS\n"))
+			code, err = max(code, testCode), errors.Join(err, testErr)
+		})
+	}
+	running.Wait()
+	return code, err
+}
+
+// rerun runs this program again in a new network namespace and returns its exit code. Without root
 // privileges it also creates a user namespace, in which the user is root.
-func Rerun() (int, error) {
+func rerun(output io.Writer, args ...string) (int, error) {
 	exe, err := os.Executable()
 	if err != nil {
 		return 0, err
@@ -36,8 +72,8 @@ func Rerun() (int, error) {
 	// The kernel kills the child when the thread that started it ends.
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
-	cmd := exec.Command(exe, os.Args[1:]...) //nolint:gosec // a program that the test has chosen
-	cmd.Stdout, cmd.Stderr, cmd.SysProcAttr = os.Stdout, os.Stderr, attr
+	cmd := exec.Command(exe, args...) //nolint:gosec // a program that the test has chosen
+	cmd.Stdout, cmd.Stderr, cmd.SysProcAttr = output, output, attr
 	cmd.Env = append(os.Environ(), envInsideNamespace+"=1")
 	err = cmd.Run()
 	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
