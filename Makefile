@@ -39,6 +39,11 @@ ADAPTERS ?= ./rpc/... ./registry/... ./internal/nacos/... ./sdk/nacos ./bgconfig
 BRANCHES := dubbo.apache.org/dubbo-go/v3@develop github.com/nacos-group/nacos-sdk-go/v2@master google.golang.org/grpc@master \
 	github.com/apache/rocketmq-client-go/v2@master github.com/apache/rocketmq-clients/golang/v5@master
 
+# The suites of internal/test and the examples test the product as a whole, so make slow-tests runs them.
+SUITES := ./internal/test/... ./examples/...
+QUICK_PACKAGES = $(filter-out $(shell $(GO) list $(SUITES) ./$(STORIES)),$(shell $(GO) list ./...))
+SLOWEST := ./internal/control/release ./cmd/bluegreen ./mq/rmq
+
 # These packages and their tests start no goroutine, so the race detector would only slow them down.
 SEQUENTIAL := internal/rules/condition|internal/input/[a-z]+
 VERDICT_SIMULATIONS := VerdictsUnderProductionConditions|AbortRatesOfSimulatedReleases|EdgesOfRetests|LuckyRetest|HealthVerdictForEachScenario|SickHost(Explains|DoesNotHide)|VerdictNamesTheChain|CodeThatIsThreeTimes|ColdCacheIsNot
@@ -52,6 +57,14 @@ FLEETS := internal/test/(regload|scale|sim)|cmd/bluegreen/internal/stories
 
 UNRACED := /($(SEQUENTIAL)|$(MULTIPROCESS)|$(FLEETS))$$
 
+# No service links these packages. make race has a sample of their tests, and make race-engine all of them.
+ENGINE := bluegreen/(cmd|control|devstack|examples|internal/(control|crossings|test))(/|$$)
+
+# The sample: a release with its command, killed and concurrent runners, an abort, a rollback and the poller of the panel.
+SAMPLE_PACKAGES := ./internal/control/release ./internal/control/panel/state ./cmd/bluegreen
+SAMPLE_TESTS := Apply ReleaseRunsToCompletion ReleaseSurvivesKilledRunners ConcurrentRunnersDoNotDuplicateWork BadCodeIsAborted AbortDuringDeployment \
+	RollbackAfterCompletion PollKeepsTheChannelsInAnOutage AbortReplacesRunningOperation
+
 # The YAML library would take more than half of the runner's time with the race detector. Each call has its own
 # parser, and reaches the caller's values through package reflect, which the detector still watches.
 RACE := -race -gcflags=go.yaml.in/yaml/v3=-race=false -vet=off -p 4 -timeout 40m -skip '$(SEQUENTIAL_TESTS)'
@@ -59,46 +72,62 @@ RACE := -race -gcflags=go.yaml.in/yaml/v3=-race=false -vet=off -p 4 -timeout 40m
 # In fake time, the race detector of Go 1.26 can crash if two threads fire timers at once: https://go.dev/issue/78156.
 # A goroutine fires a timer itself if that is already due, as after any late tick. So such tests get one thread.
 ONE_THREAD := -cpu 1
-FAKE_TIME = $(GO) list -test -f '{{.ImportPath}} {{.Deps}}' ./... | sed -n 's,^\([^ ]*\)\.test .*testing/synctest.*,\1,p'
+FAKE_TIME = $(shell $(GO) list -test -f '{{.ImportPath}} {{.Deps}}' ./... | sed -n 's,^\([^ ]*\)\.test .*testing/synctest.*,\1,p')
 
-SLOWEST := ./internal/control/release ./internal/control/release/record ./internal/control/verdict ./mq/rmq
+# $(call race,PACKAGES) runs their quick and slow tests, and sets the variable failed of the shell.
+race = $(call race-groups,$(shell printf '%s\n' $(1) | grep -vE '$(UNRACED)'),$(FAKE_TIME))
+race-groups = BLUEGREEN_SLOW=1 $(GO) test $(RACE) -short $(ONE_THREAD) $(filter $(2),$(1)) || failed=1; \
+	BLUEGREEN_SLOW=1 $(GO) test $(RACE) -short $(filter-out $(2),$(1)) || failed=1
 
-# The tests that call tier.Processes, in the folders IN but not in EXCEPT.
+# $(call alternatives,WORDS) joins them for a regular expression.
+alternatives = $(shell echo $(1) | tr ' ' '|')
+
+# The tests that call tier.$(TIER), in the folders IN but not in EXCEPT.
 IN ?= .
 EXCEPT ?=
-MARKED_FILES = $(filter-out $(EXCEPT:%=%/%) $(MODULES:%=./%/%),$(shell grep -rlF --include='*_test.go' 'tier.Processes(t)' $(IN)))
-MARKED_TESTS = $(shell grep -hoE '^func Test[A-Za-z0-9_]*|tier\.Processes' $(MARKED_FILES) | awk '/^func/ {name = $$2; next} {print name}' | sort -u | paste -sd '|' -)
+MARKED_FILES = $(filter-out $(EXCEPT:%=%/%) $(MODULES:%=./%/%),$(shell grep -rlF --include='*_test.go' 'tier.$(TIER)(t)' $(IN)))
+MARKED_TESTS = $(call alternatives,$(sort $(shell grep -hoE '^func Test[A-Za-z0-9_]*|tier\.$(TIER)' $(MARKED_FILES) | awk '/^func/ {name = $$2; next} {print name}')))
 MARKED_FOLDERS = $(sort $(patsubst %/,%,$(dir $(MARKED_FILES))))
 UNRACED_FOLDERS = $(shell printf '%s\n' $(MARKED_FOLDERS) | grep -E '$(UNRACED)')
 RACED_FOLDERS = $(filter-out $(UNRACED_FOLDERS),$(MARKED_FOLDERS))
 
 .DEFAULT_GOAL := help
-.PHONY: help test race library-races upstream upstream-releases upstream-branches upstream-requirements processes stories story-program world journeys comparison real-journeys lint lint-tests linters cross-vet vuln api screenshots integration kubernetes other-servers soak soak-packages shop fuzz bench figures clean
+.PHONY: help test slow-tests race race-engine library-races upstream upstream-releases upstream-branches upstream-requirements processes stories story-program world journeys comparison real-journeys lint lint-tests linters cross-vet vuln api screenshots integration kubernetes other-servers soak soak-packages shop fuzz bench figures clean
 
 help: ## Show this list
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | awk -F':.*## ' '{printf "  make %-14s %s\n", $$1, $$2}'
 
 # The slowest packages start first. The time limit is for tests that hang, not for slow machines.
 # Go caches the results, but cannot see the inputs of a program that a test builds. Such tests are in make processes.
-test: export GOGC ?= 400
+test slow-tests: export GOGC ?= 400
 test: bin/gotestsum ## The quick tests; needs Go alone. ARGS=-count=1 ignores cached results
-	bin/gotestsum --format pkgname --format-hide-empty-pkg --hide-summary skipped --jsonfile bin/test.json -- -short -vet=off -p 4 -timeout 40m $(ARGS) $(SLOWEST) ./...
+	@bin/gotestsum --format pkgname --format-hide-empty-pkg --hide-summary skipped --jsonfile bin/test.json -- -short -vet=off -p 4 -timeout 40m $(ARGS) $(SLOWEST) $(QUICK_PACKAGES)
 	@echo 'Tests that took over 5 s:'
 	@bin/gotestsum tool slowest --threshold 5s --jsonfile bin/test.json
 
 bin/gotestsum:
 	GOBIN=$(CURDIR)/bin $(GO) install $(GOTESTSUM)
 
+slow-tests: TIER := Slow
+slow-tests: ## The models, the simulations and the suites of the whole product; needs Go alone
+	$(GO) test -short -vet=off -p 4 -timeout 40m $(ARGS) $(SUITES) ./$(STORIES) || failed=1; \
+	$(GO) test -vet=off -p 4 -timeout 40m -run '^($(MARKED_TESTS))$$' $(ARGS) $(MARKED_FOLDERS) || failed=1; \
+	test -z "$$failed"
+
+race race-engine processes: export GORACE := suppressions="$(CURDIR)/tools/race.supp"
+race: ## The SDK and a sample of the engine with the race detector; needs gcc or clang
+	@$(call race,$(shell $(GO) list ./... | grep -vE '$(ENGINE)')); \
+	$(GO) test $(RACE) $(ONE_THREAD) -run '^Test($(call alternatives,$(SAMPLE_TESTS)))$$' $(SAMPLE_PACKAGES) || failed=1; \
+	$(GO) test $(RACE) $(ONE_THREAD) -run TestNamedStories/good_code ./$(STORIES) || failed=1; \
+	test -z "$$failed"
+
 # The tests of the controller read its chart, which is outside their module, hence -count=1.
-race processes: export GORACE := suppressions="$(CURDIR)/tools/race.supp"
-race: ## The quick tests and the controller with the race detector; needs gcc or clang
-	packages=$$($(GO) list ./... | grep -vE '$(UNRACED)') && fake=$$($(FAKE_TIME) | grep -vE '$(UNRACED)') || exit; \
-	$(GO) test $(RACE) $(ONE_THREAD) -short $$fake || failed=1; \
-	$(GO) test $(RACE) -short $$(echo "$$packages" | grep -vxF "$$fake") || failed=1; \
-	$(GO) test $(RACE) $(ONE_THREAD) -run TestNamedStories/good_code ./cmd/bluegreen/internal/stories || failed=1; \
+race-engine: ## The engine, the command and the controller with the race detector
+	@$(call race,$(shell $(GO) list ./... | grep -E '$(ENGINE)')); \
 	$(GO) test -C controller $(RACE) $(ONE_THREAD) -count=1 ./cmd/... ./internal/... || failed=1; \
 	test -z "$$failed"
 
+processes: TIER := Processes
 processes: ## The tests that start programs or wait on the real clock, most with the race detector; IN=./rpc
 	$(if $(RACED_FOLDERS),$(GO) test $(RACE) -count=1 -run '^($(MARKED_TESTS))$$' $(RACED_FOLDERS) || failed=1;) \
 	$(if $(UNRACED_FOLDERS),$(GO) test -vet=off -p 4 -timeout 40m -count=1 -run '^($(MARKED_TESTS))$$' $(UNRACED_FOLDERS) || failed=1;) \
@@ -109,7 +138,7 @@ library-races: ## The adapters without tools/race.supp: finds races between this
 	rm -rf bin/races && mkdir -p bin/races
 	$(GO) test $(RACE) -run '^$$' $(ADAPTERS) ./mq/rmq/...
 	-GORACE='log_path="$(CURDIR)/bin/races/log" exitcode=0' $(GO) test $(RACE) -count=1 $(ADAPTERS) ./mq/rmq/... >bin/races.txt
-	$(GO) run -C tools ./racecheck $(CURDIR)/bin/races
+	$(GO) run ./internal/test/races/racecheck bin/races
 
 upstream: ## The adapters and whole releases with the newest releases and the main branches of the libraries; needs JDK 25 and Maven
 	@$(MAKE) -k -j1 upstream-releases upstream-branches upstream-requirements
@@ -164,7 +193,7 @@ comparison: ## One program without the SDK, with the last release and with the w
 real-journeys: ## All journeys on a real Nacos and RocketMQ, and some on a Nacos cluster
 	cd integration && BLUEGREEN_JOURNEYS=all $(GO) run ./cmd/suites -v -timeout 2h ./journeys
 
-lint: ## gofmt, golangci-lint (pinned), package arrows, documents, workflows, manifests, alert rules
+lint: ## gofmt, golangci-lint (pinned), package arrows, documents, workflows, scripts, alert rules
 	@$(MAKE) -k lint-tests linters
 
 # go test does not notice changed files outside of a module, hence -count=1.
@@ -209,8 +238,10 @@ screenshots: ## The pictures of the panel in the READMEs; needs Chromium, and th
 integration: ## Suites against a real Nacos, RocketMQ and ZooKeeper; needs JDK 25, Maven, Chromium and the Git history
 	cd integration && BLUEGREEN_RELEASED=$(RELEASED) $(GO) run ./cmd/suites $(ARGS)
 
-kubernetes: ## The controller and its chart on a real control plane; needs etcd, kube-*, kubectl and helm
-	BLUEGREEN_KUBERNETES=1 $(GO) test -C controller -count=1 -timeout 2h ./e2e/...
+kubernetes: ## The tests of the controller, also with its chart on a real control plane; needs etcd, kube-*, kubectl and helm
+	$(GO) test -C controller -count=1 ./cmd/... ./internal/... ./e2e/internal/... || failed=1; \
+	BLUEGREEN_KUBERNETES=1 $(GO) test -C controller -count=1 -timeout 3h $(ARGS) ./e2e || failed=1; \
+	test -z "$$failed"
 
 other-servers: ## A release on ten settings of the servers, the message ledger on RocketMQ 4.9, and all suites with a login
 	cd integration || exit; \

@@ -17,6 +17,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/internal/test/sdktest"
 	"github.com/bluegreen-go/bluegreen/internal/test/soak"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -78,6 +79,7 @@ func TestManualDeploymentFindsThePin(t *testing.T) {
 
 // The runner stops after its n-th write. The short form counts only writes of configuration and pins.
 func TestReleaseContinuesOrRollsBackAfterEachWrite(t *testing.T) {
+	tier.Slow(t)
 	for _, fields := range soak.Pick([]string{withConfig}, []string{withConfig, withConfig + withCode}) {
 		for n, hasEnded := 1, false; !hasEnded && !t.Failed(); n++ {
 			for _, want := range []string{"new", "old"} {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/test/joblog"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 )
 
 // sampleRepetitions is how often a control test repeats the sample. Goroutines run in a different order each
@@ -21,6 +22,7 @@ func repeatedSeeds(first int) []int {
 // TestChaosDetectsRemovedSafeguards removes one safeguard of the protocol at a time. The schedules that TestChaos
 // always runs must detect the resulting fault.
 func TestChaosDetectsRemovedSafeguards(t *testing.T) {
+	tier.Slow(t)
 	fence := func(after time.Duration) func(*chaosRun) {
 		return func(s *chaosRun) {
 			s.opts = append(s.opts, option(func(cfg config) config {

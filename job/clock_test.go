@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -17,6 +18,7 @@ func withClockOffset(d time.Duration) Option {
 
 // stopAndVerify checks that no trigger time runs twice and that tokens grow.
 func TestJobContinuesAfterAClockThatWasAhead(t *testing.T) {
+	tier.Slow(t)
 	for name, clocks := range map[string][]time.Duration{
 		"once":                  {0, 2 * time.Hour},
 		"in the first process":  {2 * time.Hour},

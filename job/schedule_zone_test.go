@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/test/soak"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -95,6 +96,7 @@ func allZones(t *testing.T, year int) (all []zoneYear) {
 }
 
 func TestCronAgreesWithTheClockOfEveryZone(t *testing.T) {
+	tier.Slow(t)
 	// Samoa skipped a whole day in 2011. 2040 is a leap year beyond the tables of the zone files.
 	var zones []zoneYear
 	for _, year := range soak.Pick([]int{2027}, []int{2011, 2027, 2040}) {
@@ -143,6 +145,7 @@ func TestLocalScheduleIgnoresTheZoneOfItsArgument(t *testing.T) {
 
 // The only process of a job is down for the days around a change of the clock.
 func TestMisfirePoliciesInEveryZone(t *testing.T) {
+	tier.Slow(t)
 	for _, z := range allZones(t, 2027) {
 		for _, day := range z.days[min(1, len(z.days)-1):] {
 			for _, policy := range []MisfirePolicy{RunNewest, RunAll, SkipMissed} {

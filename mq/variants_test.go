@@ -3,6 +3,7 @@ package mq
 import (
 	"testing"
 
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -120,6 +121,7 @@ func (x *explorer) owner(s state, g, i int, stored uint8) Ownership {
 }
 
 func TestEveryMessageHasOneOwnerInTheModel(t *testing.T) {
+	tier.Slow(t)
 	for _, v := range []variant{
 		{name: "handover and back"},
 		{name: "handover and another channel", changesChannel: true},

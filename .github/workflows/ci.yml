@@ -12,7 +12,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix: # together: .ci/run all
-        parts: [lint lint_tests, test quick_release shop, stories world, race, rpc processes, journeys, comparison, releases, servers, kubernetes kubernetes_java frameworks, benchmarks prometheus]
+        parts: [lint lint_tests, test slow_tests shop, stories world, race, race_engine, rpc processes, journeys, comparison, releases more_releases, servers, kubernetes kubernetes_java frameworks, benchmarks prometheus]
     # .ci/run installs packages of Debian, and the tests of the controller create namespaces.
     container: {image: "golang:1.27-bookworm", options: --privileged --init}
     steps:
@@ -30,7 +30,7 @@ jobs:
       - uses: actions/setup-go@v6.0.0
         with: {go-version: "1.27", check-latest: true}
       - run: go run ./examples/shop
-      - run: make test
+      - run: make -k test slow-tests
         if: ${{ !cancelled() }}
       - run: make processes IN='./internal/system/shell ./internal/test/journey'
         if: ${{ !cancelled() }}

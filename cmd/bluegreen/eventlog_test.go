@@ -10,12 +10,14 @@ import (
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/cli"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/exit"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/printer"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 // TestApplyPrintsOneLinePerEvent checks that apply prints one line for each step and for each input of an
 // operator. On a terminal, it keeps one block up to date.
 func TestApplyPrintsOneLinePerEvent(t *testing.T) {
+	tier.Slow(t)
 	for name, terminal := range map[string]func() (int, int){"file": nil, "terminal": func() (int, int) { return 60, 20 }} {
 		t.Run(name, func(t *testing.T) {
 			withCLI(t, func(t *testing.T, d *testCLI) {

@@ -16,6 +16,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
 	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -111,6 +112,7 @@ const quickAcceptance = "ramp: {steps: []}\nverify: {manual: true}\n"
 
 // The jobs of the examples run on a host that has only the repository.
 func TestPipelinesRollBackOnAFreshHost(t *testing.T) {
+	tier.Slow(t)
 	file, github, gitlab := readExample(t, "release.yaml"), readExample(t, "github-actions.yml"), readExample(t, "gitlab-ci.yml")
 	file = regexp.MustCompile(`(?m)^(ramp|verify):.*\n`).ReplaceAllString(file, "") + quickAcceptance
 	expand := strings.NewReplacer("$VERSION", "4f2a9c1", `"`, "", "web=", "payment=").Replace
@@ -210,6 +212,7 @@ func TestHostThatHasAppliedRollsBackWithoutTheFile(t *testing.T) {
 }
 
 func TestRollbackExecutesAnEditedCommandOnlyIfItIsAccepted(t *testing.T) {
+	tier.Slow(t)
 	const shown = "was not given:\n  deploy.command: ./other.sh\n"
 	for name, accept := range map[string]func(*testCLI){
 		"on a terminal": func(d *testCLI) { d.expectExecution("rollback checkout", strings.NewReader("yes\n"), exit.OK, shown) },
@@ -275,6 +278,7 @@ func TestRunWaitsAtAnEditedDeployment(t *testing.T) {
 
 // An interrupted rollback has deployed the old code to one colour. A host without the deployment gives it the users.
 func TestRollbackWithoutItsDeploymentShiftsUsersToRestoredCode(t *testing.T) {
+	tier.Slow(t)
 	withScriptedRelease(t, true, func(t *testing.T, d *testCLI) {
 		runUntil := func(isReached func(*record.Record) bool) (output string) {
 			ctx, interrupt := context.WithCancel(t.Context())

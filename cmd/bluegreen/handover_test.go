@@ -8,9 +8,11 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/exit"
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 )
 
 func TestLivingRunnerDeploysARollbackFromAnotherHost(t *testing.T) {
+	tier.Slow(t)
 	for name, isAborted := range map[string]bool{"while the new code serves": false, "after an abort": true} {
 		t.Run(name, func(t *testing.T) {
 			withCLI(t, func(t *testing.T, d *testCLI) {

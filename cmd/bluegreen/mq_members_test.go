@@ -10,6 +10,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/release"
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -33,6 +34,7 @@ func (f *testFleet) releasePayment(file string) {
 }
 
 func TestMemberWithoutSDKStopsOnlyOrdinaryReleases(t *testing.T) {
+	tier.Slow(t)
 	first := planWith(t, "release: r0\ndeploy: {manual: true, versions: {payment: v2}}")
 	stopPayment := func(f *testFleet) {
 		f.Stop("boot2-v2")

@@ -19,6 +19,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/panel"
 	"github.com/bluegreen-go/bluegreen/internal/control/panel/auth"
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 )
 
 // markedSecret is in each input of these tests. The root package has the test for what users send to a service.
@@ -185,6 +186,7 @@ func TestNoSecretOfAPlanLeavesTheRunner(t *testing.T) {
 }
 
 func TestNoSecretOfAScriptOrAServerLeavesTheRunner(t *testing.T) {
+	tier.Slow(t)
 	ci := listenAsDeploymentServer(t)
 	const policy = "name: a, patience: 1s, "
 	for name, c := range map[string]struct{ fields, reason, request string }{

@@ -10,6 +10,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/report/environments"
 	"github.com/bluegreen-go/bluegreen/internal/report/inventory"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -29,6 +30,7 @@ func (f *testFleet) completeRelease(a *runningApply) bool {
 func isGreen(id sdk.Identity) bool { return id.Color == sdk.Green }
 
 func TestMixedEnvironmentsWithAReason(t *testing.T) {
+	tier.Slow(t)
 	const code = "mixed-environments"
 	file := planWith(t, "")
 	for name, c := range map[string]struct {
@@ -124,6 +126,7 @@ func jobWithSchedule(schedule string) string {
 }
 
 func TestReleaseOnlyWarnsOfAQuartzSchedule(t *testing.T) {
+	tier.Slow(t)
 	file := planWith(t, "")
 	for name, c := range map[string]struct {
 		oldCode, newCode string

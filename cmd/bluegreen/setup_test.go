@@ -20,6 +20,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/release"
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -318,6 +319,7 @@ func (f *testFleet) effectInApply(a *runningApply, code, blocker string, hasStop
 
 // TestCommandsAgreeWithTheTableOfChecks plants the fault of each check before a release, and during one.
 func TestCommandsAgreeWithTheTableOfChecks(t *testing.T) {
+	tier.Slow(t)
 	table := readEffects(t)
 	for code := range faultyFleets {
 		if table[code] == nil {

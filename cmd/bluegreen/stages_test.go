@@ -12,6 +12,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/cli"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/connect"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/exit"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -47,6 +48,7 @@ func (d *testCLI) completeRelease(channel, version string) {
 // The second stage begins only after the first one is completed with the same text and an operator
 // starts it. Another process can run it.
 func TestPlanStagesRunInOrder(t *testing.T) {
+	tier.Slow(t)
 	withCLI(t, func(t *testing.T, d *testCLI) {
 		<-time.After(time.Minute)
 		d.mustRun("channel create rehearsal --services payment")

@@ -12,6 +12,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/release"
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -143,6 +144,7 @@ func (f *testFleet) rollBackByHand(deploy ...func(sdk.Color)) (code int, output 
 
 // Each of these faults stops a release. It arises when the release is completed, so that the rollback has all steps.
 func TestFaultsThatStopAReleaseDoNotDelayItsRollback(t *testing.T) {
+	tier.Slow(t)
 	file := planWith(t, "")
 	for code, row := range readEffects(t) {
 		if stops := row["begin"] == waits || row["begin"] == refuses; !stops || row["back"] == "" || slices.Contains([]string{"too-few-processes", "unready-guard", "old-dubbo"}, code) {

@@ -17,6 +17,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
 	"github.com/bluegreen-go/bluegreen/internal/control/store/transition"
 	"github.com/bluegreen-go/bluegreen/internal/test/memnet"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -77,6 +78,7 @@ func BenchmarkFirstPage(b *testing.B) {
 // viewer has not read for a long time. The charts of the comparison change with time, which is
 // therefore simulated.
 func TestPageAndUpdatesOfLargeChannelStaySmall(t *testing.T) {
+	tier.Slow(t)
 	synctest.Test(t, func(t *testing.T) {
 		p, memory, k := newLargePanel(t)
 		ctx := t.Context()
@@ -114,6 +116,7 @@ func TestPageAndUpdatesOfLargeChannelStaySmall(t *testing.T) {
 
 // Hours of changes do not increase the used memory.
 func TestMemoryDoesNotGrowWithUpdates(t *testing.T) {
+	tier.Slow(t)
 	const slack = 1 << 20 // the runtime's own memory varies; all updates together have 2 MB
 	memnet.Test(t, func(t *testing.T) {
 		e := newTestPanel(t)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -27,6 +28,7 @@ func (b *readHookBackend) Load(ctx context.Context, id string) (string, error) {
 // Blue is still withdrawn from the first abort, so the second one has nothing to publish. A runner that has
 // not noticed it opens blue before one of its reads.
 func TestSecondAbortOutlastsALateOpen(t *testing.T) {
+	tier.Slow(t)
 	for n, hasTried := int64(0), true; hasTried; n++ {
 		withCluster(t, func(t *testing.T, w *testCluster) {
 			w.beginAndRun(manualDeployPlan, record.Waiting)

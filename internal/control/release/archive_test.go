@@ -8,6 +8,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -30,6 +31,7 @@ func TestNewReleaseArchivesPreviousRelease(t *testing.T) {
 }
 
 func TestChannelKeepsFiftyReleases(t *testing.T) {
+	tier.Slow(t)
 	withCluster(t, func(t *testing.T, w *testCluster) {
 		const n = maxKeptReleases + 3
 		for i := 1; i <= n; i++ {

@@ -15,6 +15,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
 	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/internal/test/soak"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -59,6 +60,7 @@ func (w *testCluster) rollBackWithTwoRunners() {
 }
 
 func TestRollbackOfBadCodeInEveryStep(t *testing.T) {
+	tier.Slow(t)
 	p, err := plan.Parse(quickPlan)
 	if err != nil {
 		t.Fatal(err)
@@ -115,6 +117,7 @@ func TestRollbackDeploysOldCodeThatIsDown(t *testing.T) {
 }
 
 func TestFixBeginsWhileAServiceIsDown(t *testing.T) {
+	tier.Slow(t)
 	for name, tt := range map[string]struct {
 		down             []string
 		services, wanted string

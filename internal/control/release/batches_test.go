@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -76,6 +77,7 @@ func TestDeploymentRestartsInBatches(t *testing.T) {
 }
 
 func TestDeploymentWaitsForWorkThatHasRevokedTheCertificate(t *testing.T) {
+	tier.Slow(t)
 	withCluster(t, func(t *testing.T, w *testCluster) {
 		w.runUntilStep(quickPlan, "close blue", record.Running)
 		requests := w.clients["payment/blue"].Activity().Counter("checkout")

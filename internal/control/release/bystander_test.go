@@ -10,6 +10,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
 	"github.com/bluegreen-go/bluegreen/internal/test/sdktest"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -53,6 +54,7 @@ func (w *testCluster) startGreenSearch() {
 }
 
 func TestUsersLeaveFailingCodeDespiteAnotherService(t *testing.T) {
+	tier.Slow(t)
 	patch := func(w *testCluster) {
 		w.restartWithVersion("search", sdk.Blue, "v1.1")
 		w.restartWithVersion("search", sdk.Green, "v1.1")

@@ -8,6 +8,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/control/status/timeline"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -26,6 +27,7 @@ func (w *testCluster) crashAtEvent(text string, duration time.Duration) Option {
 }
 
 func TestTrafficLeavesASickColorWhenTheOtherOneHasRestarted(t *testing.T) {
+	tier.Slow(t)
 	for _, tt := range []struct {
 		downFor   time.Duration
 		want      record.Status

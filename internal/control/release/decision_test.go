@@ -12,6 +12,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -38,6 +39,7 @@ func (d *adviceDetector) Write(line []byte) (int, error) {
 
 // The new code fails only during the outage, so no later verdict repeats the decision.
 func TestDecisionToGoBackOutlastsABackendThatCannotWrite(t *testing.T) {
+	tier.Slow(t)
 	for name, tt := range map[string]struct {
 		hold string
 		err  error

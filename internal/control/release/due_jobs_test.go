@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 	"github.com/bluegreen-go/bluegreen/job"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/tracing"
@@ -56,6 +57,7 @@ func (c *jobCluster) Deploy(ctx context.Context, d record.Deployment) error {
 
 // The ramp ends about 7 minutes after the start of the clock, and the wait for jobs 5 minutes later.
 func TestFullLoadWaitsForADueJob(t *testing.T) {
+	tier.Slow(t)
 	const head = "apiVersion: bluegreen/v1\nchannel: checkout\nrelease: r1\nramp: {steps: [50], hold: auto}\nverify: {hold: 10s}\n"
 	for name, tt := range map[string]struct {
 		changed, lines string

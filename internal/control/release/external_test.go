@@ -8,10 +8,12 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 func TestExternalServiceIsReleasedTwiceAndRolledBack(t *testing.T) {
+	tier.Slow(t)
 	for name, opts := range map[string]javaOptions{
 		"Dubbo":             {},
 		"without timestamp": {lacksTimestamp: true},

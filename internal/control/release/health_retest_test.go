@@ -9,6 +9,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/control/verdict"
 	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -41,6 +42,7 @@ func (w *testCluster) failAtFullLoad(versions string, duration time.Duration) {
 }
 
 func TestExperimentTellsOutageFromBadCode(t *testing.T) {
+	tier.Slow(t)
 	for name, tt := range map[string]struct {
 		failing  string
 		duration time.Duration

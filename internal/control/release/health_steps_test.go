@@ -14,6 +14,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/control/verdict"
 	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -82,6 +83,7 @@ func TestReleaseOfVersion030ContinuesUnderThePresentRules(t *testing.T) {
 }
 
 func TestOverloadTakesTheFirstDrainBack(t *testing.T) {
+	tier.Slow(t)
 	for _, drain := range []string{"", "drain: {steps: [30, 10], hold: 1m}\n"} {
 		withCluster(t, func(t *testing.T, w *testCluster) {
 			capacity := 0.7
@@ -117,6 +119,7 @@ func TestReplacementRepeatsAFailedLoadTest(t *testing.T) {
 }
 
 func TestSecondColorThatFailsIsDeployedAgain(t *testing.T) {
+	tier.Slow(t)
 	for in, want := range map[record.Input]string{record.Retry: "blue v2, green v2, green v2", record.Rollback: "blue v2, green v2, green v1, blue v1"} {
 		withCluster(t, func(t *testing.T, w *testCluster) {
 			failed := 0

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 )
 
 func TestOnlyTheLastRunnerTellsTheChat(t *testing.T) {
@@ -25,6 +26,7 @@ func TestOnlyTheLastRunnerTellsTheChat(t *testing.T) {
 }
 
 func TestUnattendedReleaseIsReplacedInEveryPhase(t *testing.T) {
+	tier.Slow(t)
 	for _, step := range []string{"activate", "close blue", "open blue", "promote blue", "close green", "open green"} {
 		t.Run(step, func(t *testing.T) {
 			withCluster(t, func(t *testing.T, w *testCluster) {

@@ -12,6 +12,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/control/store/documents"
 	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 )
 
 func TestListNamesServicesAndOperators(t *testing.T) {
@@ -55,6 +56,7 @@ func TestListNamesServicesAndOperators(t *testing.T) {
 }
 
 func TestListOfLargeReleasesFitsItsDocument(t *testing.T) {
+	tier.Slow(t)
 	var list archiveList
 	services := slices.Repeat([]record.ReleasedService{{Name: "order", From: strings.Repeat("a", 40), To: strings.Repeat("b", 40)}}, 100)
 	for i := range maxKeptReleases {

@@ -14,6 +14,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
 	"github.com/bluegreen-go/bluegreen/internal/test/soak"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -42,6 +43,7 @@ func (b *freezingBackend) Agents(ctx context.Context) ([]sdk.Report, error) {
 // A release completes wherever the backend freezes: for 20 s, and for longer than each limit of
 // the runner. The freeze begins after a write of the runner; the soak test tries every write.
 func TestReleaseSurvivesBackendFreezeInEveryPhase(t *testing.T) {
+	tier.Slow(t)
 	for length, stride := range map[time.Duration]int{20 * time.Second: soak.Pick(4, 1), 2 * clock.OutageTimeout: soak.Pick(13, 1)} {
 		t.Run(fmt.Sprint(length), func(t *testing.T) {
 			t.Parallel()

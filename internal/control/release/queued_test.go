@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -54,6 +55,7 @@ func (w *testCluster) interruptQueuedDeployment(text string, color sdk.Color) (d
 }
 
 func TestNoTrafficWhileRestartsAreQueued(t *testing.T) {
+	tier.Slow(t)
 	for name, fields := range map[string]string{"plain": "", "version": ", version: v2", "batches": ", batches: {}"} {
 		for _, color := range sdk.Colors {
 			t.Run(name+" "+color.String(), func(t *testing.T) {

@@ -10,10 +10,12 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 func TestHotfixContinuesWithTheDrainedColor(t *testing.T) {
+	tier.Slow(t)
 	pause := func(w *testCluster) {
 		if _, err := w.newRunner().Submit(w.t.Context(), "checkout", record.Pause, ""); err != nil {
 			w.t.Fatal(err)

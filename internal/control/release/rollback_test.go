@@ -12,6 +12,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/internal/control/plan"
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -167,6 +168,7 @@ func (w *testCluster) runUntilRedeployment() {
 }
 
 func TestAbortDuringRedeploymentNeedsEnoughOldProcesses(t *testing.T) {
+	tier.Slow(t)
 	for name, tt := range map[string]struct {
 		replaced int    // of the three green processes of order
 		version  string // of their successors; "": there are none

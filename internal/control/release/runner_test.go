@@ -14,6 +14,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
 	"github.com/bluegreen-go/bluegreen/internal/test/soak"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -45,7 +46,7 @@ func TestReleaseRunsToCompletion(t *testing.T) {
 // publishes.
 func TestReleaseSurvivesRunnerKilledAfterEachWrite(t *testing.T) {
 	if !soak.On() {
-		t.Skip("TestKilledOften is the sample of it")
+		t.Skip("run `make soak`; TestReleaseSurvivesKilledRunners is a sample of it")
 	}
 	died := true
 	for n := 0; died; n++ {
@@ -64,6 +65,7 @@ func TestReleaseSurvivesRunnerKilledAfterEachWrite(t *testing.T) {
 // Several runners that die one after the other, each after a few writes, complete a release with
 // the same publishes as one runner that lives.
 func TestReleaseSurvivesKilledRunners(t *testing.T) {
+	tier.Slow(t)
 	for seed := range soak.Pick(uint64(4), 100) {
 		withCluster(t, func(t *testing.T, w *testCluster) {
 			if _, err := w.newRunner().Begin(t.Context(), shopPlan); err != nil {
@@ -111,6 +113,7 @@ func (w *testCluster) checkCompleted(what string) {
 // An operator aborts after any single write. Where that is possible, all traffic is soon on green
 // and stays there until an operator decides. The release can then be retried or given up.
 func TestAbortAfterEachWrite(t *testing.T) {
+	tier.Slow(t)
 	stride := soak.Pick(11, 1)
 	for n, over := 0, false; !over; n += stride {
 		withCluster(t, func(t *testing.T, w *testCluster) {
@@ -241,6 +244,7 @@ func TestReleaseSurvivesBackendOutage(t *testing.T) {
 // The release does not undo a change that an operator makes by hand. The step fails, and continues
 // after a retry.
 func TestManualChangeFailsTheStep(t *testing.T) {
+	tier.Slow(t)
 	withCluster(t, func(t *testing.T, w *testCluster) {
 		failed := make(chan record.Change, 9)
 		r := w.newRunner(WithObserver(func(c record.Change) {

@@ -8,11 +8,13 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/plan"
 	"github.com/bluegreen-go/bluegreen/internal/control/release/gates"
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 )
 
 // The runner dies in a step, and the time window closes. Another runner ends the step, and begins
 // the next one only when the window opens again. A step that has not begun waits, too.
 func TestStartedStepFinishesAfterTimeWindowCloses(t *testing.T) {
+	tier.Slow(t)
 	for name, tt := range map[string]struct {
 		dies time.Duration  // after the end of the step before it
 		say  []record.Input // after the end of the window

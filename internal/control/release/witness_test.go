@@ -13,6 +13,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/control/status/timeline"
 	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -73,6 +74,7 @@ func TestWitnessClearsTheCodeInAnOutage(t *testing.T) {
 }
 
 func TestReleaseHasOneWitness(t *testing.T) {
+	tier.Slow(t)
 	withCluster(t, func(t *testing.T, w *testCluster) {
 		w.startShopTraffic(func(_ string, r *rand.Rand) bool {
 			hasNoOldCode := len(w.deployLog) == 2 || len(w.deployLog) == 4
@@ -141,6 +143,7 @@ func (o *deployerInOutage) Deploy(ctx context.Context, d record.Deployment) erro
 }
 
 func TestDeploymentAfterAWitnessIsRepeatedAndNeverFaulty(t *testing.T) {
+	tier.Slow(t)
 	for lasts, want := range map[time.Duration]record.Status{time.Minute: record.Completed, time.Hour: record.Failed} {
 		withCluster(t, func(t *testing.T, w *testCluster) {
 			w.failAfterSecondDeployment("v1 v2", 100*time.Second)
@@ -153,6 +156,7 @@ func TestDeploymentAfterAWitnessIsRepeatedAndNeverFaulty(t *testing.T) {
 }
 
 func TestOperatorMendsTheProcessesOfEitherColor(t *testing.T) {
+	tier.Slow(t)
 	for _, sick := range sdk.Colors {
 		withCluster(t, func(t *testing.T, w *testCluster) {
 			var isMended atomic.Bool
@@ -172,6 +176,7 @@ func TestOperatorMendsTheProcessesOfEitherColor(t *testing.T) {
 
 // Version 0.4.0 does not know the field witness of the state.
 func TestWitnessCanBecomeARollback(t *testing.T) {
+	tier.Slow(t)
 	for _, isByVersion040 := range []bool{false, true} {
 		withCluster(t, func(t *testing.T, w *testCluster) {
 			w.failAfterSecondDeployment("v2", time.Hour)

@@ -3,10 +3,13 @@ package verdict
 import (
 	"testing"
 	"time"
+
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 )
 
 // Processes count the same failure at different moments, so any service of a chain may reach the threshold first.
 func TestVerdictNamesTheChainWhoeverIsProvenFirst(t *testing.T) {
+	tier.Slow(t)
 	for seed := range uint64(100) {
 		s := newShop(seed)
 		for _, p := range s.Processes {

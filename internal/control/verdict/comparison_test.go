@@ -5,11 +5,13 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/control/verdict/retest"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 // The colours never differ in the same second here, but they do in each period in which a retest begins or ends.
 func TestEdgesOfRetestsProveNothing(t *testing.T) {
+	tier.Slow(t)
 	for seed := range uint64(40) {
 		s := newShop(seed / 2)
 		s.requestsPerSecond, s.forgetsShares = 20, seed%2 == 1
@@ -29,6 +31,7 @@ func TestEdgesOfRetestsProveNothing(t *testing.T) {
 
 // Both colours fail alike. The old code has so few requests in the retest that it can look better by chance.
 func TestLuckyRetestDoesNotBlameNewCodeForOutage(t *testing.T) {
+	tier.Slow(t)
 	for seed := range uint64(20) {
 		s := newShop(seed / 2)
 		s.requestsPerSecond, s.forgetsShares = 20, seed%2 == 1

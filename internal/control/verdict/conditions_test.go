@@ -12,6 +12,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/internal/report/outcome"
 	"github.com/bluegreen-go/bluegreen/internal/test/fleetsim"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -312,6 +313,7 @@ var conditions = []condition{
 }
 
 func TestVerdictsUnderProductionConditions(t *testing.T) {
+	tier.Slow(t)
 	table := "| the code is | condition | aborted | asks | note only |\n|---|---|--:|--:|--:|\n"
 	for _, c := range conditions {
 		t.Run(c.name, func(t *testing.T) {

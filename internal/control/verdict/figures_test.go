@@ -15,6 +15,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/report/outcome"
 	"github.com/bluegreen-go/bluegreen/internal/test/fleetsim"
 	"github.com/bluegreen-go/bluegreen/internal/test/soak"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -208,6 +209,7 @@ func (s summary) formatTableCell(isBad bool) string {
 // TestAbortRatesOfSimulatedReleases simulates releases with the recorder and the function of production. The default form
 // checks which releases are stopped; the long form also checks the medians.
 func TestAbortRatesOfSimulatedReleases(t *testing.T) {
+	tier.Slow(t)
 	rows, mu := make([]string, len(scenarios)), sync.Mutex{}
 	t.Run("rows", func(t *testing.T) {
 		for i, s := range scenarios {

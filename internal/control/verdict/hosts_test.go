@@ -8,6 +8,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/response"
 	"github.com/bluegreen-go/bluegreen/internal/report/outcome"
 	"github.com/bluegreen-go/bluegreen/internal/test/fleetsim"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -39,6 +40,7 @@ func releaseWithSickHost(seed uint64, broken string) *simulatedRunner {
 }
 
 func TestSickHostExplainsTheFailuresOfItsCallers(t *testing.T) {
+	tier.Slow(t)
 	for seed := range uint64(max(10, *runsPerScenario)) {
 		r := releaseWithSickHost(seed, "")
 		if others := strings.ReplaceAll(strings.Join(r.state.Accepted, ""), "order hosts", ""); r.isAborted || !r.hasAsked || others != "" {

@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 )
 
 func TestList(t *testing.T) {
@@ -43,6 +45,7 @@ func TestList(t *testing.T) {
 
 // TestMillionIDs: a large list is exact and small, and lookups do not allocate.
 func TestMillionIDs(t *testing.T) {
+	tier.Slow(t)
 	const million = 1_000_000
 	var b strings.Builder
 	for i := range million {

@@ -81,7 +81,7 @@ func measureClients(t *testing.T, story string, code func(world.Call) world.Effe
 
 func TestAimsForClients(t *testing.T) {
 	if *clientsFlag == 0 {
-		t.Skip("rates need many runs: set -clients")
+		t.Skip("a measurement of rates, which needs many runs: set -clients")
 	}
 	t.Run("hangs", func(t *testing.T) {
 		if f := measureClients(t, "bad:order-sticks@start", nil); 100*f.stoppedEarly < 95*f.runs() {

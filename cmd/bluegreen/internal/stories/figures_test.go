@@ -173,7 +173,7 @@ func (row figureRow) measure(t *testing.T) string {
 
 func TestFiguresOfTheManual(t *testing.T) {
 	if *runsFlag == 0 {
-		t.Skip("rates need many runs: set -runs")
+		t.Skip("a measurement of rates, which needs many runs: set -runs")
 	}
 	table := fmt.Sprintf("| of %d releases | completed | aborted | stopped for a person | bad requests | time |\n|---|--:|--:|--:|--:|--:|\n", *runsFlag)
 	for _, row := range figureRows {

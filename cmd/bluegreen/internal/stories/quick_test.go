@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// quickStories names the rows of [namedStories] that make test runs. It has no replay, so their results must not depend
-// on chance.
+// quickStories names the rows of [namedStories] that make slow-tests runs. It has no replay, so their results must not
+// depend on chance.
 var quickStories = []string{"good code", "failing code", "rollback into a deployment that has returned early", "deployment while Nacos is down"}
 
 func TestQuickStories(t *testing.T) {

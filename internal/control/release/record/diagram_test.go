@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/bluegreen-go/bluegreen/internal/control/plan"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 )
 
 var updateDocs = flag.Bool("update", false, "write the diagram of the states into states.md")
@@ -161,6 +162,7 @@ func (x exploredStates) renderInputTable() string {
 
 // TestStateDiagramIsUpToDate checks that the diagram in the documentation matches the machine.
 func TestStateDiagramIsUpToDate(t *testing.T) {
+	tier.Slow(t)
 	x := exploreStates(t)
 	want := diagramStartMarker + "\n\n```mermaid\n" + x.renderMermaid() + "```\n\n" + x.renderInputTable() + "\n" + diagramEndMarker
 	text, err := os.ReadFile(stateDiagramFile)

@@ -11,6 +11,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
 	"github.com/bluegreen-go/bluegreen/internal/control/store/transition"
 	"github.com/bluegreen-go/bluegreen/internal/test/soak"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -301,6 +302,7 @@ func newRollbackModel(fault badCode, newVersion string) rollbackModel {
 }
 
 func TestModelRollsBackFromEveryState(t *testing.T) {
+	tier.Slow(t)
 	for _, fault := range []badCode{codeFails, codeHangs, codeCrashes, codeNeverStarts} {
 		for _, version := range []string{"v2", "v1"} {
 			states, err := newRollbackModel(fault, version).check()
@@ -313,6 +315,7 @@ func TestModelRollsBackFromEveryState(t *testing.T) {
 }
 
 func TestModelFindsBrokenRollbacks(t *testing.T) {
+	tier.Slow(t)
 	for name, omit := range map[string]func(*rollbackModel){
 		"steps wait for the bad code":         func(m *rollbackModel) { m.waivesNothing, m.fault = true, codeHangs },
 		"an alert acts in a rollback":         func(m *rollbackModel) { m.alertIgnoresDirection, m.fault = true, codeNeverStarts },

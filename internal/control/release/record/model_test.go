@@ -8,6 +8,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/internal/control/plan"
 	"github.com/bluegreen-go/bluegreen/internal/control/store/transition"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -363,6 +364,7 @@ func newSmallPlan(first sdk.Color) *plan.Plan {
 }
 
 func TestModelKeepsInvariants(t *testing.T) {
+	tier.Slow(t)
 	short := &plan.Plan{Channel: "checkout", Release: "r", First: sdk.Green, Deploy: plan.Deploy{Manual: true}}
 	for name, p := range map[string]*plan.Plan{"all kinds of steps": newSmallPlan(sdk.Blue), "the shortest plan": short} {
 		n, err := exploreModel(New(p), injectedFaults{})
@@ -375,6 +377,7 @@ func TestModelKeepsInvariants(t *testing.T) {
 
 // The model detects each omission in the protocol.
 func TestModelFindsInjectedFaults(t *testing.T) {
+	tier.Slow(t)
 	for name, r := range map[string]injectedFaults{
 		"publishes without the fence":                   {ignoresFence: true},
 		"an abort with nothing to do leaves no fence":   {skipsFenceOnAbort: true},
