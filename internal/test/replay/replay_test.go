@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"runtime"
+	"runtime/metrics"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -141,6 +142,23 @@ func TestGoschedPassesTheTurn(t *testing.T) {
 			t.Error("got a goroutine that has not run, want it to have had its turn")
 		}
 	})
+}
+
+func TestLiveHeapDoesNotDependOnTheTest(t *testing.T) {
+	if !IsOn {
+		t.Skip("needs the changed runtime: run make stories")
+	}
+	liveHeap := func() uint64 {
+		sample := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
+		runtime.GC()
+		Test(t, 1, func(*testing.T) { metrics.Read(sample) })
+		return sample[0].Value.Uint64()
+	}
+	before, ballast := liveHeap(), make([]byte, 8<<20)
+	if after := liveHeap(); after != before {
+		t.Errorf("got a live heap of %d bytes, and of %d after an allocation of the test", before, after)
+	}
+	runtime.KeepAlive(ballast)
 }
 
 func TestSeedDecidesEachSourceOfChance(t *testing.T) {

@@ -48,7 +48,7 @@ func RunEachTest() (code int, err error) {
 			testCode, testErr := rerun(&output, slices.Concat(os.Args[1:], []string{"-test.run=^" + name + "$/" + subtests})...)
 			mu.Lock()
 			defer mu.Unlock()
-			fmt.Print(strings.TrimSuffix(output.String(), "PASS\n"))
+			fmt.Fprint(os.Stdout, strings.TrimSuffix(output.String(), "PASS\n"))
 			code, err = max(code, testCode), errors.Join(err, testErr)
 		})
 	}

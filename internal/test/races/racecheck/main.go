@@ -28,7 +28,7 @@ func run(args []string) error {
 	}
 	var logs strings.Builder
 	for _, file := range files {
-		text, err := os.ReadFile(filepath.Join(args[0], file.Name())) //nolint:gosec // the developer names the folder
+		text, err := os.ReadFile(filepath.Join(args[0], file.Name()))
 		if err != nil {
 			return err
 		}

@@ -56,6 +56,10 @@ var edits = []edit{
 		"a mutex changes the order of its waiters after a millisecond of real time",
 		"runtime/sema.go", 1, "func internal_sync_nanotime() int64 {", "$ if b := getg().bubble; b != nil { return b.now }",
 	},
+	{
+		"each simulated process would report the heap of the whole test, as of its last garbage collection",
+		"runtime/metrics.go", 1, "out.scalar = gcController.heapMarked", "$; if getg().bubble != nil { out.scalar = 32 << 20 }",
+	},
 
 	// The goroutines of a bubble take turns.
 	{
