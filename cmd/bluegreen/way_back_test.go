@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/exit"
+	"github.com/bluegreen-go/bluegreen/internal/control/plan/given"
 	"github.com/bluegreen-go/bluegreen/internal/control/release"
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
@@ -215,8 +216,9 @@ func TestReleaseBeginsOnAHostWithoutTheScript(t *testing.T) {
 		t.Fatal(err)
 	}
 	withFleet(t, func(t *testing.T, f *testFleet) {
-		_, err := release.NewRunner(store.New(f.backend)).Begin(t.Context(), string(text))
+		rec, err := release.NewRunner(store.New(f.backend)).Begin(t.Context(), string(text))
 		f.must(err)
+		f.must(given.OnHost().Add(given.Of(rec.ParsedPlan())...)) // the host knows the command, but lacks its script
 		before := f.document()
 		f.expectExit("run --fail-fast checkout", exit.NeedsOperator, "[cannot-deploy]")
 		if f.document() != before {
