@@ -41,7 +41,7 @@ BRANCHES := dubbo.apache.org/dubbo-go/v3@develop github.com/nacos-group/nacos-sd
 
 # The suites of internal/test and the examples test the product as a whole, so make slow-tests runs them.
 SUITES := ./internal/test/... ./examples/...
-QUICK_PACKAGES = $(filter-out $(shell $(GO) list $(SUITES) ./$(STORIES)),$(shell $(GO) list ./...))
+QUICK_PACKAGES = $(filter-out $(shell $(GO) list -e $(SUITES) ./$(STORIES)),$(shell $(GO) list -e ./...))
 SLOWEST := ./internal/control/release ./cmd/bluegreen ./mq/rmq
 
 # These packages and their tests start no goroutine, so the race detector would only slow them down.
@@ -72,7 +72,7 @@ RACE := -race -gcflags=go.yaml.in/yaml/v3=-race=false -vet=off -p 4 -timeout 40m
 # In fake time, the race detector of Go 1.26 can crash if two threads fire timers at once: https://go.dev/issue/78156.
 # A goroutine fires a timer itself if that is already due, as after any late tick. So such tests get one thread.
 ONE_THREAD := -cpu 1
-FAKE_TIME = $(shell $(GO) list -test -f '{{.ImportPath}} {{.Deps}}' ./... | sed -n 's,^\([^ ]*\)\.test .*testing/synctest.*,\1,p')
+FAKE_TIME = $(shell $(GO) list -e -test -f '{{.ImportPath}} {{.Deps}}' ./... | sed -n 's,^\([^ ]*\)\.test .*testing/synctest.*,\1,p')
 
 # $(call race,PACKAGES) runs their quick and slow tests, and sets the variable failed of the shell.
 race = $(call race-groups,$(shell printf '%s\n' $(1) | grep -vE '$(UNRACED)'),$(FAKE_TIME))
@@ -116,14 +116,14 @@ slow-tests: ## The models, the simulations and the suites of the whole product; 
 
 race race-engine processes: export GORACE := suppressions="$(CURDIR)/tools/race.supp"
 race: ## The SDK and a sample of the engine with the race detector; needs gcc or clang
-	@$(call race,$(shell $(GO) list ./... | grep -vE '$(ENGINE)')); \
+	@$(call race,$(shell $(GO) list -e ./... | grep -vE '$(ENGINE)')); \
 	$(GO) test $(RACE) $(ONE_THREAD) -run '^Test($(call alternatives,$(SAMPLE_TESTS)))$$' $(SAMPLE_PACKAGES) || failed=1; \
 	$(GO) test $(RACE) $(ONE_THREAD) -run TestNamedStories/good_code ./$(STORIES) || failed=1; \
 	test -z "$$failed"
 
 # The tests of the controller read its chart, which is outside their module, hence -count=1.
 race-engine: ## The engine, the command and the controller with the race detector
-	@$(call race,$(shell $(GO) list ./... | grep -E '$(ENGINE)')); \
+	@$(call race,$(shell $(GO) list -e ./... | grep -E '$(ENGINE)')); \
 	$(GO) test -C controller $(RACE) $(ONE_THREAD) -count=1 ./cmd/... ./internal/... || failed=1; \
 	test -z "$$failed"
 
