@@ -32,8 +32,11 @@ func RunEachTest() (code int, err error) {
 	value := func(name string) any { return flag.Lookup("test." + name).Value.(flag.Getter).Get() }
 	pattern, subtests, _ := strings.Cut(value("run").(string), "/")
 	var names strings.Builder
-	if code, err := rerun(&names, "-test.list="+cmp.Or(pattern, ".")); code != 0 || err != nil {
-		return code, errors.Join(err, fmt.Errorf("failed to list the tests: %s", &names))
+	if code, err = rerun(&names, "-test.list="+cmp.Or(pattern, ".")); err != nil {
+		return 0, err
+	}
+	if code != 0 {
+		return code, fmt.Errorf("failed to list the tests that match -run %q in a network namespace: %s", pattern, &names)
 	}
 	var (
 		mu      sync.Mutex

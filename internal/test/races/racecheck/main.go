@@ -20,7 +20,7 @@ func main() {
 
 func run(args []string) error {
 	if len(args) != 1 {
-		return fmt.Errorf("got the arguments %q, want the folder of the logs", args)
+		return fmt.Errorf("got the arguments %q, want one folder with logs of the race detector; make library-races writes them to bin/races", args)
 	}
 	files, err := os.ReadDir(args[0])
 	if err != nil {
@@ -35,7 +35,7 @@ func run(args []string) error {
 		logs.Write(text)
 	}
 	if own := races.Print(os.Stdout, logs.String()); own > 0 {
-		return fmt.Errorf("this module takes part in %d races", own)
+		return fmt.Errorf("this module makes an access in %d data races; synchronize the accesses in the reports above that begin with IN THIS MODULE", own)
 	}
 	return nil
 }
