@@ -19,7 +19,9 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/cli"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/exit"
+	"github.com/bluegreen-go/bluegreen/internal/control/plan"
 	"github.com/bluegreen-go/bluegreen/internal/control/plan/given"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/test/world"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -32,24 +34,23 @@ const (
 // TestStoredData gives today's command the documents that each release has written; see testdata/stored/record.sh.
 func TestStoredData(t *testing.T) {
 	backups, _ := filepath.Glob("testdata/stored/*/*/backup.json") // the pattern is valid
-	if want := 10*3 + 12; len(backups) < want {
+	if want := 10*3 + 18; len(backups) < want {
 		t.Fatalf("got %d recorded states, want at least %d", len(backups), want)
 	}
 	for _, backup := range backups {
 		dir := filepath.Dir(backup)
 		t.Run(filepath.Base(filepath.Dir(dir))+"/"+filepath.Base(dir), func(t *testing.T) {
-			stored := readStored(t, dir)
-			world.RunStored(t, stored, func(t *testing.T, site world.Site) {
-				u := &upgradedSite{Site: site, t: t, dir: dir, state: filepath.Base(dir), plan: string(readFile(t, dir, "plan.yaml")), stored: stored}
+			runUpgraded(t, dir, readStored(t, dir), func(u *upgradedSite) {
 				u.checkRestore()
 				u.checkRules()
 				u.checkHistory()
 				u.checkRecord()
 				u.checkArchive()
+				u.checkKind()
 				switch u.state {
 				case "finished":
 					u.run(exit.OK, "rollback", "shop", "--dry-run")
-				case "aborted":
+				case "aborted", "cut", "barred":
 					u.checkRollback()
 				default:
 					u.checkRewrite()
@@ -58,6 +59,21 @@ func TestStoredData(t *testing.T) {
 			})
 		})
 	}
+}
+
+func runUpgraded(t *testing.T, dir string, stored world.Stored, f func(*upgradedSite)) {
+	t.Helper()
+	plan, commands := string(readFile(t, dir, "plan.yaml")), &given.Set{}
+	if filepath.Base(dir) == "given" { // the host has only what the earlier version has remembered
+		state, _ := filepath.Abs(dir) // without it, the commands are missing
+		t.Setenv("XDG_STATE_HOME", state)
+		commands = given.OnHost()
+	} else if err := commands.AddFile(plan); err != nil {
+		t.Fatal(err)
+	}
+	world.RunStored(t, stored, func(t *testing.T, site world.Site) {
+		f(&upgradedSite{Site: site, t: t, dir: dir, state: filepath.Base(dir), plan: plan, commands: commands, stored: stored})
+	})
 }
 
 func readFile(t *testing.T, dir, name string) []byte {
@@ -97,28 +113,31 @@ func readStored(t *testing.T, dir string) world.Stored {
 type upgradedSite struct {
 	world.Site
 
-	t      *testing.T
-	dir    string
-	state  string // the name of dir
-	plan   string // as it was typed
-	stored world.Stored
+	t        *testing.T
+	dir      string
+	state    string // the name of dir
+	plan     string // as it was typed
+	commands *given.Set
+	stored   world.Stored
 }
 
 // run runs a command on a host that has applied the plan, and returns its standard output.
 func (u *upgradedSite) run(wantCode int, args ...string) string {
 	u.t.Helper()
-	var commands given.Set
-	if err := commands.AddFile(u.plan); err != nil {
-		u.t.Fatal(err)
-	}
+	out, _ := u.runWithLog(wantCode, args...)
+	return out
+}
+
+func (u *upgradedSite) runWithLog(wantCode int, args ...string) (output, errorOutput string) {
+	u.t.Helper()
 	ctx, cancel := context.WithTimeout(u.t.Context(), 10*time.Minute)
 	defer cancel()
 	var out, log bytes.Buffer
-	code := cli.Run(ctx, cli.Environment{Out: &out, Err: &log, Commands: &commands}, append(args, "--nacos", u.NacosAddress()))
+	code := cli.Run(ctx, cli.Environment{Out: &out, Err: &log, Commands: u.commands}, append(args, "--nacos", u.NacosAddress()))
 	if code != wantCode {
 		u.t.Errorf("%q: got the exit code %d, want %d\n%s%s", args, code, wantCode, &out, &log)
 	}
-	return out.String()
+	return out.String(), log.String()
 }
 
 // parse parses YAML or JSON.
@@ -261,6 +280,13 @@ func (u *upgradedSite) checkRecord() {
 
 // shownPlan returns the typed plan without the paths of its URLs, which the command hides.
 func (u *upgradedSite) shownPlan() string {
+	if u.state == "set" {
+		text, err := plan.SetVersions(u.plan, map[string]string{"order": "v2", "stock": "v2"}, "")
+		if err != nil {
+			u.t.Fatal(err)
+		}
+		return text
+	}
 	return strings.Replace(u.plan, "trace/{traceId}", "…}", 1)
 }
 
@@ -306,6 +332,27 @@ func (u *upgradedSite) checkDetails(release, details any) {
 		}
 	}
 	u.expectValues("releases", got, details)
+}
+
+// checkKind checks what only one of the recorded states has.
+func (u *upgradedSite) checkKind() {
+	rec, err := record.Parse("shop", u.stored.Rules[releaseID])
+	if err != nil {
+		u.t.Fatal(err)
+	}
+	switch p := rec.ParsedPlan(); u.state {
+	case "set":
+		u.expectValues("name and colour", p.Release+" "+p.First.String(), "order-v2_stock-v2 blue")
+		u.expectValues("a repeated job finds its release", rec.BeganWith(u.shownPlan()), true)
+	case "idle":
+		u.expectValues("idle", p.Idle, true)
+	case "given":
+		u.expectValues("missing commands", fmt.Sprint(u.commands.Missing(given.Of(p)), " of ", len(given.Of(p))), "[] of 3")
+	case "cut":
+		u.expectValues("job", u.runJSON("job", "status", "order", "settle"), u.parse("{items: [{cut: true}]}"))
+	case "lane":
+		u.expectValues("lanes", u.runJSON("lane", "list"), []any{u.document(indexID)["lanes"].(map[string]any)["coupons"]})
+	}
 }
 
 // checkRewrite checks that the record keeps its facts when today's command writes it.

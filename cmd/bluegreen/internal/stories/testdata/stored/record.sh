@@ -5,6 +5,7 @@
 #   record.sh 0.9.0 stages     one kind of record; see write_plan
 #
 # Each state is a folder with the backup, the plan as it was typed, and the identities of the running processes.
+# The kind given also has the folder in which the host remembers its commands.
 # Never record a folder again to make a test pass: users have these documents.
 set -euo pipefail
 declare -A commits=([0.1.0]=6b1b0fc [0.2.0]=46b6351 [0.3.0]=7b72a53d [0.4.0]=393b93bd [0.5.0]=1ec0f51b
@@ -16,7 +17,7 @@ builds=${BUILDS:-${TMPDIR:-/tmp}/bluegreen-releases}
 
 build() { # build VERSION
 	local dir=$builds/${commits[$1]} tags=
-	case $1 in 0.1.0) tags=first ;; 0.9.0 | 0.10.0) tags=config ;; esac
+	case $1 in 0.1.0) tags=first ;; 0.9.0) tags=config ;; 0.10.0) tags=config,job ;; esac
 	[ ! -x "$dir/shop" ] || return 0
 	mkdir -p "$dir/src"
 	git -C "$(git -C "$here" rev-parse --show-toplevel)" archive "${commits[$1]}" | tar -x -C "$dir/src"
@@ -36,7 +37,7 @@ ip link set lo up
 hostname host
 echo '127.0.0.1 localhost host deploy.invalid' >hosts
 mount --bind hosts /etc/hosts
-unset "${!BLUE_GREEN_@}" {http,https,HTTP,HTTPS}_{proxy,PROXY}
+unset "${!BLUE_GREEN_@}" XDG_STATE_HOME {http,https,HTTP,HTTPS}_{proxy,PROXY}
 export HOME=$PWD XDG_CACHE_HOME=$PWD TZ=UTC BLUE_GREEN_NACOS_ADDR=127.0.0.1:8848 BLUE_GREEN_AUTHOR=ci@host
 PATH=$builds/${commits[$version]}:$PATH
 latest=$builds/${commits[$last]}/bluegreen
@@ -68,6 +69,10 @@ write_plan() { # write_plan RELEASE [KIND]
 	latestPlan) verify+=', witness: false' ;;
 	planFor070) more='traceURL: "https://jaeger.example/trace/{traceId}"' ;;
 	planAfter070) more='optionalReferences: [shop.Coupons]' ;;
+	idle) more='idle: true' ;;
+	given) more='gates: [{name: smoke, command: "true"}, {name: alive, url: "http://127.0.0.1:8000/", headersFromEnv: {X-Host: HOME}}]' ;;
+	cut) more='waits: {abortLimit: 3s}' ;;
+	set | lane | barred) ;;
 	*) echo "unknown kind $2" >&2 && return 1 ;;
 	esac
 	printf '%s\n' 'apiVersion: bluegreen/v1' 'channel: shop' "release: $1" 'first: blue' 'note: ticket-7' \
@@ -87,11 +92,13 @@ save() { # save STATE
 	cp plan.yaml "$dir/"
 	cat ./*.identity >"$dir/processes.jsonl"
 	chmod 644 "$dir"/*
+	[ "$1" != given ] || cp -r --no-preserve=mode .local/state/bluegreen "$dir/"
 }
 
 "$latest" dev --panel '' >nacos.log 2>&1 &
 await 30 curl -fs 127.0.0.1:8848/nacos/v1/cs/configs -d group=DEFAULT_GROUP -d dataId=shop.yaml --data-urlencode 'content=version: v1'
 if [ -z "$kind" ]; then first=v0; else first=v1; fi
+[ "$kind" != cut ] || touch job
 shop platform $first >shop.log 2>&1 &
 sleep 20 # until all processes have reported
 bluegreen channel create shop --services order,stock
@@ -130,8 +137,33 @@ replacement)
 	await 600 has_status waiting
 	save replacement
 	;;
+set)
+	write_plan v2 set
+	sed -i '/^release:/d; /^first:/d' plan.yaml
+	bluegreen apply plan.yaml --set order=v2 --set stock=v2 >>apply.log 2>&1 &
+	await 600 has_status waiting
+	save set
+	;;
+cut)
+	apply v2 cut
+	await 600 has_status waiting
+	touch hang
+	await 60 test -e hangs
+	bluegreen job hold order settle --reason 'wrong totals' # a later run would hide the cut one
+	bluegreen abort shop --note 'wrong totals'
+	await 300 has_status aborted
+	save cut
+	;;
+barred)
+	touch colourless
+	apply v2 barred
+	await 600 has_status failed
+	rm order-neutral.identity # an operator stops that process
+	save barred
+	;;
 *)
 	[ "$kind" != stages ] || bluegreen channel create outlet --services coupon
+	[ "$kind" != lane ] || bluegreen lane set coupons order --for tenant=qa,acme --note 'for QA'
 	apply v2 "$kind"
 	await 600 has_status waiting
 	save "$kind"

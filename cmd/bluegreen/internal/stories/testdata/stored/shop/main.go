@@ -63,6 +63,9 @@ func runPlatform(version string) error {
 			restarts.Go(func() { restart(service, d.Color, cmp.Or(d.Versions[service], d.Release)) })
 		}
 		restarts.Wait()
+		if _, err := os.Stat("colourless"); err == nil {
+			restart("order", "", d.Release)
+		}
 	}))
 }
 

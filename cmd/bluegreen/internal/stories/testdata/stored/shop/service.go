@@ -4,6 +4,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"os"
@@ -18,6 +19,7 @@ var (
 	ports   = map[string]int{"gateway": 8000, "orderblue": 8001, "ordergreen": 8002, "stockblue": 8003, "stockgreen": 8004}
 
 	readConfig = func(*bluegreen.App) error { return nil }
+	addJob     = func(*bluegreen.App) error { return nil }
 )
 
 // runService passes each request to the next service. Version v2 of stock fails while the file "fault" exists.
@@ -48,7 +50,7 @@ func runService(service string) error {
 		}()
 		return app.ListenAndServe(server)
 	}
-	if err := readConfig(app); err != nil {
+	if err := errors.Join(readConfig(app), addJob(app)); err != nil {
 		return err
 	}
 	return bghttp.ListenAndServe(app, server)
