@@ -7,6 +7,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/internal/rules/condition"
+	"github.com/bluegreen-go/bluegreen/internal/rules/unknown"
 )
 
 // APIVersion is the version of the rule documents that this package writes.
@@ -87,6 +88,8 @@ type Channel struct {
 	Java *JavaRouting `yaml:"java,omitempty" json:"java,omitempty"`
 	// Reporting limits the reports during a release; nil: each process reports its whole history.
 	Reporting *Reporting `yaml:"reporting,flow,omitempty" json:"reporting,omitempty"`
+
+	unknown unknown.Fields // of the document that it was read from
 }
 
 // JavaRouting records the rules that were published for the condition router of Java Dubbo. While
@@ -137,6 +140,8 @@ type Index struct {
 	Lists      map[string]int64  `yaml:"lists,omitempty" json:"lists,omitempty"` // list → revision last published
 	Lanes      map[string]Lane   `yaml:"lanes,omitempty" json:"lanes,omitempty"`
 	Settings   Settings          `yaml:"settings" json:"settings"`
+
+	unknown unknown.Fields // of the document that it was read from
 }
 
 // Settings are shared by all processes.

@@ -14,6 +14,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/input/fields"
 	"github.com/bluegreen-go/bluegreen/internal/input/value"
 	"github.com/bluegreen-go/bluegreen/internal/message"
+	"github.com/bluegreen-go/bluegreen/internal/rules/unknown"
 )
 
 // Features that a document can list in requires.
@@ -53,13 +54,13 @@ func (e *FieldError) Message() message.Message { return (*fields.Problem)(e).Mes
 // Unwrap returns the cause.
 func (e *FieldError) Unwrap() error { return e.Err }
 
-// ParseChannel reads a channel's document in the way a process does. It ignores unknown fields.
+// ParseChannel reads a channel's document in the way a process does. It accepts unknown fields.
 // It returns an error if the document is invalid or if requires names an unknown feature.
 func ParseChannel(doc string) (*Channel, error) {
 	return parseChannel(doc, false)
 }
 
-// ParseChannelStrict reads a channel's document in the way a publisher does: an unknown field is
+// ParseChannelStrict reads a channel's document that a person has written: an unknown field is
 // also an error.
 func ParseChannelStrict(doc string) (*Channel, error) {
 	return parseChannel(doc, true)
@@ -101,6 +102,7 @@ func readChannel(doc string, strict bool) (*Channel, *yaml.Node, error) {
 	if err := checkRequires(ch.APIVersion, ch.Requires); err != nil {
 		return nil, nil, addLineNumbers(root, err)
 	}
+	ch.unknown = unknown.Collect(root, ch)
 	if ch.WhenEmpty == "" {
 		ch.WhenEmpty = UseOther
 	}
@@ -110,7 +112,7 @@ func readChannel(doc string, strict bool) (*Channel, *yaml.Node, error) {
 	return ch, root, nil
 }
 
-// ParseIndex reads the index document and ignores unknown fields.
+// ParseIndex reads the index document and accepts unknown fields.
 func ParseIndex(doc string) (*Index, error) { return parseIndex(doc, false) }
 
 // ParseIndexStrict reads the index document; an unknown field is an error.
@@ -125,17 +127,24 @@ func parseIndex(doc string, strict bool) (*Index, error) {
 	if err := checkRequires(ix.APIVersion, ix.Requires); err != nil {
 		return nil, addLineNumbers(root, err)
 	}
+	ix.unknown = unknown.Collect(root, ix)
 	if err := ix.Validate(); err != nil {
 		return nil, addLineNumbers(root, err)
 	}
 	return ix, nil
 }
 
-// Document returns the channel as a YAML document for publishing.
-func (c *Channel) Document() (string, error) { return Render(c) }
+// Document returns the channel as a YAML document for publishing. It has the unknown fields that [ParseChannel] has read.
+func (c *Channel) Document() (string, error) { return Render(c.unknown.AddTo(c)) }
 
-// Document returns the index as a YAML document for publishing.
-func (ix *Index) Document() (string, error) { return Render(ix) }
+// Document returns the index as a YAML document for publishing. It has the unknown fields that [ParseIndex] has read.
+func (ix *Index) Document() (string, error) { return Render(ix.unknown.AddTo(ix)) }
+
+// UnknownFields returns the paths of the fields that [ParseChannel] has read, and that this version does not know.
+func (c *Channel) UnknownFields() []string { return c.unknown.Names() }
+
+// UnknownFields returns the paths of the fields that [ParseIndex] has read, and that this version does not know.
+func (ix *Index) UnknownFields() []string { return ix.unknown.Names() }
 
 // Render returns a value as a YAML document that [ReadStrict] and [Read] accept. The error wraps
 // [ErrTooLarge] if the document is longer than [fields.MaxSize].

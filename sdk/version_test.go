@@ -16,15 +16,15 @@ func TestVersionIsThatOfTheChangelog(t *testing.T) {
 	if err != nil || len(headings) == 0 {
 		t.Fatalf("got the error %v, want the versions of the changelog", err)
 	}
-	if headings[0] != "Unreleased" && headings[0] != version || slices.Contains(headings[1:], version) {
-		t.Errorf("version.go has %s and the changelog has %q; want the number of its first section", version, headings)
+	if headings[0] != "Unreleased" && headings[0] != Version || slices.Contains(headings[1:], Version) {
+		t.Errorf("version.go has %s and the changelog has %q; want the number of its first section", Version, headings)
 	}
 }
 
 func TestReportHasTheVersionOfTheSDK(t *testing.T) {
 	withReportingClient(t, 0, func(t *testing.T, _ *testClient, r *recordingReporter, _ *blockingPart) {
-		if got, _ := r.last(t); got.SDK != version || !got.FollowsReporting {
-			t.Errorf("got %+v, want the version %s, and the mark that 0.9.0 reads", got, version)
+		if got, _ := r.last(t); got.SDK != Version || !got.FollowsReporting {
+			t.Errorf("got %+v, want the version %s, and the mark that 0.9.0 reads", got, Version)
 		}
 	})
 }

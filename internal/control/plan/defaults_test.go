@@ -102,7 +102,7 @@ func TestPlanWithDefaultsWrittenOutIsTheSamePlan(t *testing.T) {
 		}
 		got, err := plan.ParseStored(stored, stage, want.Supplement())
 		if err != nil || strings.Contains(stored, "idle") {
-			t.Fatalf("version 0.9.0 could not read this plan: %v\n%s", err, stored)
+			t.Fatalf("got %v, want a valid plan without the fields of the supplement:\n%s", err, stored)
 		}
 		want.Verify.Witness = new(want.Verify.AllowsWitness())
 		if !reflect.DeepEqual(got, want) {

@@ -67,6 +67,7 @@ type Plan struct {
 	Stage string `yaml:"-" json:"stage,omitempty"`
 
 	migratesByDefault bool
+	unknownFields     []string
 	// These are set only while the plan is parsed.
 	givenText string
 	edit      func(*Plan)

@@ -53,7 +53,7 @@ func findMissingIndex(s *Snapshot) []Finding {
 
 func findInvalidDocuments(s *Snapshot) (all []Finding) {
 	if s.IndexText != nil && *s.IndexText != "" {
-		if _, err := sdk.ParseIndexStrict(*s.IndexText); err != nil {
+		if _, err := sdk.ParseIndex(*s.IndexText); err != nil {
 			all = append(all, Finding{Subject: catalog.Index, Text: message.OfError(err)})
 		}
 	}
@@ -66,12 +66,26 @@ func findInvalidDocuments(s *Snapshot) (all []Finding) {
 			all = append(all, Finding{Subject: id, Text: textf("the index lists this channel, but its document is gone"), Remedy: repair(d.Name)})
 			continue
 		}
-		if _, err := sdk.ParseChannelStrict(d.Text); err != nil {
+		if ch, err := sdk.ParseChannel(d.Text); err != nil {
 			all = append(all, Finding{Subject: id, Text: message.OfError(err), Remedy: repair(d.Name)})
-		}
-		if ch, err := sdk.ParseChannel(d.Text); err == nil && ch.Name != d.Name {
+		} else if ch.Name != d.Name {
 			all = append(all, Finding{Subject: id, Text: textf("the document contains the wrong channel name %q", ch.Name)})
 		}
+	}
+	return all
+}
+
+func findUnknownFields(s *Snapshot) (all []Finding) {
+	add := func(id string, names []string) {
+		if len(names) > 0 {
+			all = append(all, Finding{Subject: id, Text: textf("this version ignores the fields %s", strings.Join(names, ", ")), Remedy: textf("upgrade this command, or correct the names in Nacos")})
+		}
+	}
+	if s.Index != nil {
+		add(catalog.Index, s.Index.UnknownFields())
+	}
+	for _, c := range s.Channels {
+		add(sdk.ChannelDataID(c.Name), c.UnknownFields())
 	}
 	return all
 }

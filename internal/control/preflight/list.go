@@ -62,6 +62,10 @@ var documentChecks = []Check{{
 	Fault: "The index, a channel, a version set or the migration history is invalid or gone.", Remedy: "[Repair it](#rules-were-edited-or-restored).",
 	WhyNot: readByEachStep,
 }, {
+	Code: "unknown-field", Find: findUnknownFields, Effects: Effects{Lint: Warn},
+	Fault: "The index or a channel has a field from a later version, or a misspelt one.", Remedy: "Upgrade the command, or correct the name in Nacos.",
+	WhyNot: "Each publish keeps the field. A document that must not be ignored names a feature in `requires`.",
+}, {
 	Code: "edited-document", Find: eachChannel(findEditedDocument), Effects: Effects{Lint: Refuse},
 	Fault: "The document of a channel differs from the index or the history.", Remedy: "Check it, then [repair it](#rules-were-edited-or-restored).",
 	WhyNot: "The next publish brings the index and the history up to date.",

@@ -10,13 +10,12 @@ import (
 	"strings"
 	"time"
 
-	"go.yaml.in/yaml/v3"
-
 	"github.com/bluegreen-go/bluegreen/internal/control/plan"
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/control/store/documents"
 	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
+	"github.com/bluegreen-go/bluegreen/internal/rules/unknown"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -28,6 +27,8 @@ type archiveList struct {
 	APIVersion string         `yaml:"apiVersion"`
 	Channel    string         `yaml:"channel"`
 	Releases   []archiveEntry `yaml:"releases"`
+
+	unknown unknown.Fields
 }
 
 type archiveEntry struct {
@@ -59,7 +60,7 @@ func (l archiveList) withRelease(s record.Summary) archiveList {
 // limit, because a full list would stop the next release. The records still have those details.
 func (l archiveList) render() (string, error) {
 	for oldest := 0; ; oldest++ {
-		text, err := sdk.Render(l)
+		text, err := sdk.Render(l.unknown.AddTo(l))
 		if isLarge := len(text) > documents.MaxStoredBytes || errors.Is(err, sdk.ErrTooLarge); !isLarge || oldest == len(l.Releases) {
 			return text, err
 		}
@@ -73,7 +74,8 @@ func archiveSlotDataID(channel string, slot int) string {
 
 func parseArchiveList(channel, text string) (archiveList, error) {
 	l := archiveList{APIVersion: sdk.APIVersion, Channel: channel}
-	if err := yaml.Unmarshal([]byte(text), &l); err != nil {
+	var err error
+	if l.unknown, err = unknown.Unmarshal(text, &l); err != nil {
 		return l, message.AboutDocument.NewError(catalog.Archive+channel, err)
 	}
 	for i := range l.Releases {

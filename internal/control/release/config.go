@@ -138,7 +138,7 @@ func (r *Runner) prepareConfig(ctx context.Context, b *pendingRelease) error {
 		return err
 	}
 	if b.inheritsConfig() {
-		rec.InheritConfig(b.previousRelease)
+		rec.Facts.Config = rec.Facts.Config.Inherit(b.previousRelease.Facts.Config)
 	}
 	return nil
 }
@@ -162,7 +162,7 @@ func (r *Runner) storeConfig(ctx context.Context, b *pendingRelease) error {
 		return nil
 	}
 	configs := r.client().Fenced(rec).Configs(rec.Channel)
-	if err := configs.ListCopies(ctx, rec.ConfigCopies()); err != nil {
+	if err := configs.ListCopies(ctx, rec.Facts.Config.Copies()); err != nil {
 		return err
 	}
 	for _, v := range b.changedConfig {

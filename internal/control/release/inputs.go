@@ -171,7 +171,7 @@ func (r *Runner) Override(ctx context.Context, channel, gate, why string) (*reco
 		if err != nil {
 			return nil, err
 		}
-		if err := checkExpectedRevision(rec, r.expectedRevision, record.Override); err != nil {
+		if err := cmp.Or(checkExpectedRevision(rec, r.expectedRevision, record.Override), rec.CheckMayRun()); err != nil {
 			return rec, err
 		}
 		if names := rec.Gates(); !slices.Contains(names, gate) {

@@ -50,8 +50,8 @@ func withLastRelease(last *record.Record, earlier []archiveEntry) []archiveEntry
 	return slices.Insert(earlier, 0, archiveEntry{Summary: last.Summary(), Slot: noSlot, Code: codeName(last.ParsedPlan()), Conviction: last.Conviction()})
 }
 
-// addMissingDetails reads the records of the first 50 entries without details. Version 0.9.0 stores none, and drops them
-// when it rewrites a list. An entry whose record cannot be read stays as it is.
+// addMissingDetails reads the records of the first 50 entries without details. Lists from before version 0.10.0 have none,
+// and a full list drops some. An entry whose record cannot be read stays as it is.
 func (r *Runner) addMissingDetails(ctx context.Context, entries []archiveEntry) {
 	var lacking []*archiveEntry
 	for i := range entries {

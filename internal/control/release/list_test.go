@@ -41,7 +41,7 @@ func TestListNamesServicesAndOperators(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		edit(catalog.Archive+"checkout", func(text string) string { // as version 0.9.0 writes it
+		edit(catalog.Archive+"checkout", func(text string) string { // as versions before 0.10.0 have stored it
 			return regexp.MustCompile(`(?m)^ +details:.*\n`).ReplaceAllString(text, "")
 		})
 		if got, err := r.Releases(t.Context(), "checkout"); err != nil || !reflect.DeepEqual(got, want) {

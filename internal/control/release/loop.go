@@ -81,6 +81,9 @@ func (r *Runner) Run(ctx context.Context, channel string) (*record.Record, error
 	if r.isRunByController(rec) {
 		return s.watchController(ctx, rec)
 	}
+	if err := rec.CheckMayRun(); err != nil { // before a heartbeat says that the release has a runner
+		return rec, err
+	}
 	s.resumeTally(ctx, rec)
 	defer s.Lease.StartHeartbeats(ctx)()
 	defer s.Notifier.Close()
@@ -277,13 +280,9 @@ func (s *session) storeResult(ctx context.Context, result steps.Result) error {
 		ctx = s.Notifier.Delays(ctx, rec, result.Why.String())
 	}
 	s.AddFacts(ctx, rec, in)
-	rec.RecordResults(s.observer.Verdict().Health)
-	rec.RecordSuspicions(s.suspicions.Found)
+	rec.RecordFindings(in, record.Findings{Health: s.observer.Verdict().Health, Counts: s.counts, Suspicions: s.suspicions.Found})
 	last := s.Lease.MeasurementOf(rec)
 	rec.RecordResultsAtStop(last.Health, last.Revision)
-	if in == record.GateBad || in == record.Ask {
-		rec.RecordCause(s.counts, s.observer.Verdict().Health)
-	}
 	change := s.newChange(result)
 	switch {
 	case in == record.GateBad:

@@ -12,6 +12,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/plan"
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -22,6 +23,9 @@ func (r *Runner) CheckRepeat(ctx context.Context, rec *record.Record, text strin
 	p, err := plan.ParseStage(text, rec.Stage)
 	if err != nil {
 		return nil, err
+	}
+	if needed := rec.NeededVersion(); !needed.IsZero() {
+		return nil, message.Error(message.AboutChannel.New(rec.Channel, needed), record.ErrIllegal)
 	}
 	stored, err := plan.ParseStage(rec.Plan, rec.Stage) // without the services that have joined
 	if err != nil {
@@ -102,7 +106,7 @@ func versionDifferences(stored, given map[string]string) (found []string) {
 
 // documentDifferences describes the documents to which the release gives other content than a plan does.
 func documentDifferences(rec *record.Record, documents []ConfigPreview) (found []string) {
-	released := rec.ChangedConfig()
+	released := rec.Facts.Config.Changed()
 	for _, v := range documents {
 		hash := v.Before // the release leaves this document as it is
 		if i := slices.IndexFunc(released, func(c record.ConfigChange) bool { return c.Name == v.Name }); i >= 0 {

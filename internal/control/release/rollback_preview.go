@@ -144,7 +144,7 @@ func (p *RollbackPreview) addActions(rec *record.Record, ch *sdk.Channel) (deplo
 			}
 			p.Actions = append(p.Actions, fmt.Sprintf("shift all traffic to %s, which %s", withdrawn.Other(), code))
 		case step.Kind == plan.DeployTo:
-			if names := rec.DescribeConfig(); names != "" {
+			if names := rec.Facts.Config.Describe(); names != "" {
 				p.Actions = append(p.Actions, fmt.Sprintf("take the new content of %s back on %s", names, step.Color))
 			}
 			for _, d := range rec.Deployments(ch, step.Color) {

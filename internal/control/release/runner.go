@@ -187,8 +187,8 @@ func (r *Runner) checkMayExecute(rec *record.Record) error {
 	if r.isRunByController(rec) {
 		return textControllerOnly.NewError(rec.Release(), record.ErrIllegal, rec.ParsedPlan().Deploy.Controller.Name)
 	}
-	if r.controller != nil {
-		return r.controller.Check(rec)
+	if err := rec.CheckMayRun(); err != nil || r.controller == nil {
+		return err
 	}
-	return nil
+	return r.controller.Check(rec)
 }

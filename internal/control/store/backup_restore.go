@@ -174,9 +174,10 @@ func restoreIndex(ctx context.Context, s *Store, text string, written map[string
 		}
 	}
 	_, err = s.Documents().UpdateIndex(ctx, max(above, newer.Revision), func(ix *sdk.Index) (bool, error) {
-		if text != "" {
-			ix.Settings, ix.Requires = newer.Settings, newer.Requires
-			ix.Lanes, ix.Lists = mergeMaps(newer.Lanes, ix.Lanes), mergeMaps(ix.Lists, newer.Lists)
+		if stored := *ix; text != "" {
+			*ix = *newer // with its unknown fields
+			ix.Revision, ix.Channels, ix.Owners = stored.Revision, stored.Channels, stored.Owners
+			ix.Lanes, ix.Lists = mergeMaps(newer.Lanes, stored.Lanes), mergeMaps(stored.Lists, newer.Lists)
 		}
 		for id, doc := range docs {
 			addToIndex(ix, id, doc)

@@ -91,7 +91,7 @@ func readEverything(ctx context.Context, s *Store) (*preflight.Snapshot, error) 
 		return nil, message.AboutIndex.NewError(err)
 	}
 	all.IndexText = &text
-	if ix, err := sdk.ParseIndexStrict(text); err == nil {
+	if ix, err := sdk.ParseIndex(text); err == nil {
 		all.Index = ix
 		addChannels(ctx, s, all)
 	}

@@ -29,7 +29,7 @@ func (s *Store) publishAndArchive(ctx context.Context, ch *sdk.Channel, old stri
 	if err != nil {
 		return Doc{}, message.AboutChannel.NewError(ch.Name, err)
 	}
-	parsed, err := sdk.ParseChannelStrict(text)
+	parsed, err := sdk.ParseChannel(text)
 	if err != nil {
 		return Doc{}, transition.NewRuleError(transition.RuleS1, ch, err)
 	}

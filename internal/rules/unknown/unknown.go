@@ -59,6 +59,18 @@ func Collect(tree *yaml.Node, decoded any) Fields {
 	return Fields{&document{value.Type(), root, known, earlier.Changed}}
 }
 
+// Unmarshal decodes a text like [yaml.Unmarshal], and returns the result of [Collect].
+func Unmarshal(text string, into any) (Fields, error) {
+	var tree yaml.Node
+	if err := yaml.Unmarshal([]byte(text), &tree); err != nil || tree.IsZero() {
+		return Fields{}, err
+	}
+	if err := tree.Decode(into); err != nil {
+		return Fields{}, err
+	}
+	return Collect(&tree, into), nil
+}
+
 // Names returns the paths of the fields of a document that a type lacks, such as gates[0].lag.
 func Names(tree *yaml.Node, t reflect.Type) (paths []string) {
 	walk(rootOf(tree), t, true, func(path []step) bool {

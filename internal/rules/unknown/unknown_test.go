@@ -67,15 +67,12 @@ next: promote
 
 func read[T any](t *testing.T, text string) (*T, Fields) {
 	t.Helper()
-	var tree yaml.Node
 	v := new(T)
-	if err := yaml.Unmarshal([]byte(text), &tree); err != nil {
+	fields, err := Unmarshal(text, v)
+	if err != nil {
 		t.Fatalf("%v in\n%s", err, text)
 	}
-	if err := tree.Decode(v); err != nil {
-		t.Fatalf("%v in\n%s", err, text)
-	}
-	return v, Collect(&tree, v)
+	return v, fields
 }
 
 func rewrite[T any](t *testing.T, text string, edit func(*T)) string {

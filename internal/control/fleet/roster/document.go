@@ -57,7 +57,7 @@ func (p Process) equal(q Process) bool {
 	return start && p == q
 }
 
-// Validate returns all errors in the roster. [sdk.ReadStrict] calls it.
+// Validate returns all errors in the roster. [sdk.Read] calls it.
 func (d *Document) Validate() error {
 	var errs []error
 	bad := func(field string, format message.Format, args ...any) {
@@ -124,7 +124,7 @@ func parse(channel, text string) (*Document, error) {
 		return nil, nil
 	}
 	d := &Document{}
-	if err := sdk.ReadStrict(text, d); err != nil {
+	if err := sdk.Read(text, d); err != nil {
 		return nil, textInvalidRoster.NewError(channel, err)
 	}
 	if d.Channel != channel {

@@ -119,7 +119,7 @@ func releaseChanged(s *Snapshot, _ *Memory) Result {
 
 // configEdited treats the edit of an original like a failed gate. So the edit reaches all traffic, if an abort is possible.
 func configEdited(s *Snapshot, _ *Memory) Result {
-	for _, c := range s.Record.ChangedConfig() {
+	for _, c := range s.Record.Facts.Config.Changed() {
 		if content, isRead := s.Originals[c.Name]; isRead && record.IsConfigEdit(c, content) {
 			return Result{Input: record.GateBad, Why: s.Record.DescribeEdit(c.Name)}
 		}

@@ -17,7 +17,7 @@ func (r Reader) recordGaps(ctx context.Context, rec *record.Record, hasConverged
 	reports, unreadable := s.ChannelReports(ctx, doc.Channel)
 	for _, gap := range s.Coverage(ctx, doc.Channel, reports).Gaps {
 		if !gap.RestsOnAbsence() || hasConverged && unreadable == nil {
-			rec.AddGap(record.Gap{Service: gap.Service, Kind: string(gap.Kind), Text: gap.Text})
+			rec.Facts.Gaps = rec.Facts.Gaps.With(record.Gap{Service: gap.Service, Kind: string(gap.Kind), Text: gap.Text})
 		}
 	}
 }

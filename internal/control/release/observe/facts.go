@@ -67,22 +67,9 @@ func (r Reader) recordVersionsAndDrains(ctx context.Context, rec *record.Record,
 		}
 		return
 	}
-	rec.RecordExternalServices(st)
-	f := &rec.Facts
-	if !rec.State.Deployed || f.Before == nil && !rec.HasPassedVerification() {
-		rec.RecordOldVersions(st)
+	if rec.RecordStatus(st, hasOpened); hasOpened {
+		rec.Facts.SkipsRamp = r.isRampUseless(ctx, rec, st)
 	}
-	rec.RecordPatches(st)
-	if rec.State.Status == record.Aborting {
-		rec.RecordUntouchedColor(st)
-	}
-	if !hasOpened {
-		rec.AddDrains(st.Certificates)
-		return
-	}
-	f.SkipsRamp = r.isRampUseless(ctx, rec, st)
-	f.After = rec.ServiceVersions(st, rec.First())
-	f.Differences = st.Differences[:min(len(st.Differences), record.MaxDifferences)]
 }
 
 // ReadDeadLetters adds the dead letters that the processes report now to the record, and returns the reports. It stores nothing.

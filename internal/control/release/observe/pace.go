@@ -18,7 +18,7 @@ func (o *Observer) pace(state monitor.State) compare.Pace {
 	isFinal, isBefore, held := o.need(state) == verdict.Final, o.moment == response.Before, time.Since(o.publishedAt)
 	pace := compare.Pace{
 		NextPart:    o.nextPart(state),
-		Earlier:     o.record.EarlierEvidence(),
+		Earlier:     o.record.Facts.Inherited.Evidence,
 		JudgesQuiet: p.Ramp.MaxHold > 0 && isFinal,
 		MayWait:     isBefore && isFinal && held < o.record.LongestWaitForRequests(),
 	}

@@ -161,7 +161,7 @@ func (o *Observer) interval(state monitor.State) time.Duration {
 
 func (o *Observer) readOriginals(ctx context.Context) map[appconfig.Name]string {
 	originals := map[appconfig.Name]string{}
-	for _, c := range o.record.ChangedConfig() {
+	for _, c := range o.record.Facts.Config.Changed() {
 		if content, err := o.client.Store.With(noRetries).Configs(o.record.Channel).Load(ctx, c.Name); err == nil {
 			originals[c.Name] = content
 		}

@@ -40,11 +40,7 @@ func (r Reader) RecordVersions(ctx context.Context, rec, last *record.Record, ch
 	if err := r.recordVersionsOfAbsent(ctx, rec, last, st); err != nil {
 		return err
 	}
-	if rec.Replaces != nil {
-		rec.InheritVersions(last)
-	}
-	rec.RecordStrayVersions(st)
-	return rec.CheckVersions(st)
+	return rec.CompleteVersions(last, st)
 }
 
 // readProcesses returns the processes that a channel would have with other services.

@@ -13,9 +13,9 @@ func (r *Record) Approve(ch *sdk.Channel, inherited []string) {
 	switch {
 	case !r.hasScript():
 	case inherited != nil:
-		r.train.Approved = inherited
+		r.Facts.Approved = inherited
 	default:
-		r.train.Approved = slices.Concat(ch.Services, Without(r.plan.Add, ch.Services))
+		r.Facts.Approved = slices.Concat(ch.Services, Without(r.plan.Add, ch.Services))
 	}
 }
 
@@ -25,8 +25,8 @@ func (r *Record) hasScript() bool { return r.plan.Deploy.Command != "" || r.plan
 // ApprovedServices returns the services of [Record.Approve]. For a record of an earlier version, it returns those that
 // the release has seen.
 func (r *Record) ApprovedServices() []string {
-	if r.train.Approved != nil {
-		return r.train.Approved
+	if r.Facts.Approved != nil {
+		return r.Facts.Approved
 	}
 	return slices.AppendSeq(append([]string{}, r.KnownServices()...), maps.Keys(r.Facts.Down))
 }

@@ -12,8 +12,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// RecordCause sets [Facts.Cause] from the counts that have led to a stop. h is the last verdict, or nil.
-func (r *Record) RecordCause(table counts.Table, h *verdict.Health) {
+// recordCause sets [Facts.Cause] from the counts that have led to a stop. h is the last verdict, or nil.
+func (r *Record) recordCause(table counts.Table, h *verdict.Health) {
 	var suspect cause.Suspect
 	if h != nil && len(h.Findings) > 0 && (h.State == verdict.Worse || h.State == verdict.Different) {
 		suspect = suspectOf(h.Findings[0])

@@ -28,7 +28,7 @@ func TestSampledTracesLinkToTheViewer(t *testing.T) {
 	}
 	rec := Begun(p, text, "")
 	reports := []sdk.Report{{Identity: sdk.Identity{Service: "order"}, Channels: []sdk.ChannelReport{{Channel: rec.Channel, Totals: totals.Text()}}}}
-	rec.RecordCause(counts.Read(rec.Channel, reports), nil)
+	rec.recordCause(counts.Read(rec.Channel, reports), nil)
 	rec.CompleteCause(nil) // the process has crashed
 	stored, err := rec.Render()
 	if err == nil {

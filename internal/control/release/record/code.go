@@ -165,7 +165,7 @@ func (r *Record) Course() store.Course {
 	c.IsUnchanged = now.IsLeftToItsTeam
 	c.Changes, c.IsUrgent = now.ChangesService, r.MendsOutage() || r.Facts.IsRevert
 	c.MayHaveNewCode = now.MayHaveNewCode
-	c.Offered = r.train.Offered
+	c.Offered = r.Facts.Inherited.Offered
 	c.OptionalReferences = r.plan.OptionalReferences
 	if r.watch.HasWitness() && !r.plan.Messages.Ramp { // without messages, a witness shows nothing about a consumer
 		c.Ramps = func(kind, service, name string) bool {

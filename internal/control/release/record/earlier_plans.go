@@ -40,7 +40,7 @@ type envelope struct {
 	// PlanAfter070 has the whole plan if Plan lacks fields that version 0.7.0 would refuse.
 	PlanAfter070 string `yaml:"planAfter070,omitempty"`
 
-	origin `yaml:",inline"`
+	Origin origin `yaml:",inline"`
 }
 
 // escapeEnvelope moves a comment that looks like an envelope out of the first line. Otherwise a user could type such a
@@ -53,7 +53,7 @@ func escapeEnvelope(text string) string {
 }
 
 // openEnvelope replaces a stand-in by the plan in its envelope. It returns any other plan unchanged.
-func (r *Record) openEnvelope(outer *plan.Plan, s plan.Supplement) (*plan.Plan, error) {
+func (r *Record) openEnvelope(outer *plan.Plan, stored *storedRecord) (*plan.Plan, error) {
 	line, _, _ := strings.Cut(r.Plan, "\n")
 	quoted, hasEnvelope := strings.CutPrefix(line, envelopePrefix)
 	isStandIn := outer.Deploy.Controller != nil || outer.Deploy.Version == newerRunner
@@ -69,7 +69,7 @@ func (r *Record) openEnvelope(outer *plan.Plan, s plan.Supplement) (*plan.Plan, 
 		return nil, textFirstLine.NewError(err)
 	}
 	e.Plan = cmp.Or(e.PlanAfter070, e.Plan)
-	inner, err := plan.ParseStored(e.Plan, r.Stage, s)
+	inner, err := plan.ParseStored(e.Plan, r.Stage, stored.Supplement)
 	if err != nil {
 		return nil, err
 	}
@@ -77,6 +77,6 @@ func (r *Record) openEnvelope(outer *plan.Plan, s plan.Supplement) (*plan.Plan, 
 	if outer.Deploy.Controller == nil && outer.IsHarmless() && !inner.IsHarmless() {
 		return outer, nil
 	}
-	r.Plan, r.train.origin = e.Plan, e.origin
+	r.Plan, stored.Train.Origin = e.Plan, e.Origin
 	return inner, nil
 }

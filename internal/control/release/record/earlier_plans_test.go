@@ -20,7 +20,7 @@ func renderBegun(t *testing.T, text, stage string) (*Record, string) {
 	}
 	rec := Begun(p, text, stage)
 	rec.Facts.Before = map[string]string{"order": "1.9"}
-	rec.train.Replaced = map[string]versionPair{"order": {"1.9", "1e5"}}
+	rec.Facts.Inherited.Changes = map[string]VersionPair{"order": {"1.9", "1e5"}}
 	stored, err := rec.Render()
 	if err != nil {
 		t.Fatal(err)
@@ -39,7 +39,7 @@ func TestRecordHasItsPlanOnceAndKeepsItsOrigin(t *testing.T) {
 	if err := yaml.Unmarshal([]byte(text), &stored); err != nil || stored.mostComplete() != "" || strings.Contains(text, envelopePrefix) || stored.Watch == nil {
 		t.Errorf("got %v, want the key watch and neither copies nor an envelope in\n%s", err, text)
 	}
-	if again, err := Parse("checkout", text); err != nil || again.Plan != rec.Plan || !reflect.DeepEqual(again.train, rec.train) {
+	if again, err := Parse("checkout", text); err != nil || again.Plan != rec.Plan || !reflect.DeepEqual(again.Facts, rec.Facts) {
 		t.Errorf("got %v, %+v, want %+v", err, again, rec)
 	}
 }

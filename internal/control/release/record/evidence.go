@@ -5,24 +5,20 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/verdict"
 )
 
-// EarlierEvidence returns what the replaced releases have shown of the services that keep their new version. The
-// caller must not change it.
-func (r *Record) EarlierEvidence() map[string]ramp.Evidence { return r.train.Earlier }
-
 // inheritEvidence keeps the good results of a replaced release. They hold only for the same change on the same hosts,
 // and a version says nothing about the configuration.
 func (r *Record) inheritEvidence(last *Record) {
 	if r.First() != last.First() || len(r.plan.Config) > 0 || last.HasConfig() {
 		return
 	}
-	r.train.Earlier = map[string]ramp.Evidence{}
+	r.Facts.Inherited.Evidence = map[string]ramp.Evidence{}
 	for _, service := range last.KnownServices() {
 		c := r.ChangeOf(service)
 		if !c.hasDistinctVersions() || c != last.ChangeOf(service) {
 			continue
 		}
-		if e := last.train.Results[service].addTo(last.train.Earlier[service]); e.Requests > 0 {
-			r.train.Earlier[service] = e
+		if e := last.Facts.Results[service].addTo(last.Facts.Inherited.Evidence[service]); e.Requests > 0 {
+			r.Facts.Inherited.Evidence[service] = e
 		}
 	}
 }

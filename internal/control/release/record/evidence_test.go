@@ -16,18 +16,18 @@ func TestHotfixKeepsOnlyGoodResultsOfTheSameVersions(t *testing.T) {
 	}
 	healthy, tried := Result{Verdict: verdict.Healthy, Calls: 900, Failed: 1}, Result{Verdict: verdict.Undecided, Calls: 9}
 	train, fix, secondFix := begin("2"), begin("3"), begin("4")
-	train.train.Results = map[string]Result{
+	train.Facts.Results = map[string]Result{
 		"cart": healthy, "price": healthy, "auth": healthy, "wallet": tried, "tax": {Verdict: verdict.Undecided, Calls: 9, Failed: 1},
 	}
-	fix.InheritVersions(train)
+	fix.inheritVersions(train)
 	want := map[string]ramp.Evidence{"cart": {IsHealthy: true, Requests: 900}, "wallet": {Requests: 9}}
-	if got := fix.EarlierEvidence(); !maps.Equal(got, want) {
+	if got := fix.Facts.Inherited.Evidence; !maps.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
-	fix.train.Results = map[string]Result{"cart": {Verdict: verdict.Worse, Calls: 50}, "wallet": tried}
-	secondFix.InheritVersions(fix)
+	fix.Facts.Results = map[string]Result{"cart": {Verdict: verdict.Worse, Calls: 50}, "wallet": tried}
+	secondFix.inheritVersions(fix)
 	want = map[string]ramp.Evidence{"wallet": {Requests: 18}}
-	if got := secondFix.EarlierEvidence(); !maps.Equal(got, want) {
+	if got := secondFix.Facts.Inherited.Evidence; !maps.Equal(got, want) {
 		t.Errorf("after a second fix: got %v, want %v", got, want)
 	}
 }

@@ -18,9 +18,12 @@ type Gap struct {
 // maxGaps limits [Facts.Gaps], apart from a last entry that says so.
 const maxGaps = 10
 
-// AddGap records a gap. It replaces an earlier one of the same service and kind.
-func (r *Record) AddGap(gap Gap) {
-	gaps := slices.Clone(r.Facts.Gaps)
+// Gaps lists the gaps of a release.
+type Gaps []Gap
+
+// With returns a copy with a gap. That replaces an earlier one of the same service and kind.
+func (gaps Gaps) With(gap Gap) Gaps {
+	gaps = slices.Clone(gaps)
 	switch i := slices.IndexFunc(gaps, func(g Gap) bool { return g.Service == gap.Service && g.Kind == gap.Kind }); {
 	case i >= 0:
 		gaps[i] = gap
@@ -29,5 +32,5 @@ func (r *Record) AddGap(gap Gap) {
 	case len(gaps) == maxGaps:
 		gaps = append(gaps, Gap{Text: moreGaps.New().Coded()})
 	}
-	r.Facts.Gaps = gaps
+	return gaps
 }

@@ -36,6 +36,8 @@ func (r *Record) CheckInput(in Input, st *store.Status) error {
 		return message.AboutRelease.NewError(r.Channel, err)
 	}
 	switch {
+	case in == Continue, in == Resume, in == Retry:
+		return r.CheckMayRun()
 	case st != nil && in == Abort:
 		return r.CheckAbort(st)
 	case st == nil, in != Rollback, r.State.Status != Completed:
@@ -160,10 +162,10 @@ func (r *Record) reportsOldCode(p store.Process) bool {
 	return !c.IsChanged || c.hasDistinctVersions() && p.Version == c.From
 }
 
-// RecordUntouchedColor records that the second colour has the old code after an abort of its deployment,
+// recordUntouchedColor records that the second colour has the old code after an abort of its deployment,
 // if that is certain. Earlier versions also abort a deployment that has begun. A controller then takes it
 // back; a command or a URL may have queued restarts, so their colour stays unknown.
-func (r *Record) RecordUntouchedColor(st *store.Status) {
+func (r *Record) recordUntouchedColor(st *store.Status) {
 	second := r.First().Other()
 	isTouched := !st.Unreadable.IsZero() || slices.ContainsFunc(st.Processes, func(p store.Process) bool { return p.Color == second && !r.reportsOldCode(p) })
 	isUntouchedByHand := r.plan.Deploy.Manual && !isTouched

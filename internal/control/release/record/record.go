@@ -1,19 +1,20 @@
 // Package record is the stored release and all decisions that follow from it. It does no I/O and reads no clock.
 //
-//   - state.go has the state and the inputs. machine.go defines the legal inputs and the next state;
-//     ../../states.md shows them.
-//   - route.go names the lists of steps, and events.go gives each change its kind and its cause.
-//   - record.go applies a change, and stored.go reads and writes the text of the document.
-//     version090.go has what the commands of 0.9.0 need, and the files earlier_*.go read records of earlier versions.
-//   - versions.go says from which version to which each service goes. train.go observes them, replacement.go
-//     inherits them, and drift.go compares them with what runs after the release.
-//   - code.go says whether a colour should run the old or the new versions. target.go derives the deployments from
-//     it, and restarts.go says which processes they must restart.
-//   - rollback.go chooses between an abort and the deployment of both colours. possible.go says which commands are
-//     possible, and proves that the second colour is untouched.
-//   - untouched.go says which processes may have the new code, and whether a release has deployed nothing.
-//   - watch.go connects the release with package response, and witness.go brings the old code back for a comparison.
-//   - facts.go and services.go have what the runner has observed.
+//   - The state machine: state.go has the state and the inputs, and machine.go the legal inputs and the next state;
+//     ../states.md shows them. route.go names the lists of steps. record.go applies a change, and events.go gives it its
+//     kind and its cause.
+//   - What the runner has observed: facts.go declares it all, by subject. observed_versions.go, services.go, config.go,
+//     results.go, drains.go and dead_letters.go fill it.
+//   - Versions: versions.go says from which version to which each service goes. replacement.go inherits them, and
+//     drift.go compares them with what runs after the release.
+//   - Deployments: code.go says whether a colour should run the old or the new versions. target.go derives the
+//     deployments from it, and restarts.go the processes that they must restart. untouched.go says which processes may
+//     have the new code.
+//   - The way back: rollback.go chooses between an abort and the deployment of both colours. possible.go says which
+//     commands are possible, and proves that the second colour is untouched.
+//   - Harm: watch.go connects the release with package response, and witness.go brings the old code back for a comparison.
+//   - The document: the files stored*.go read and write it. earlier_*.go read the records of earlier versions,
+//     later_versions.go those of later ones, and version0100.go has what the programs of 0.10.0 need.
 package record
 
 import (
@@ -72,8 +73,8 @@ type Record struct {
 
 	reason     message.Message // see [Record.Reason]
 	watch      monitor.State
-	train      train
 	storedText string
+	later      laterVersion
 	storedPlan storedPlan
 	plan       *plan.Plan
 	machine    *Machine
@@ -164,7 +165,7 @@ const maxLogEntries = 200
 
 // Begun returns the first record of a release, without its revision and its log.
 func Begun(p *plan.Plan, text, stage string) *Record {
-	r := &Record{Channel: p.Channel, Plan: text, Stage: stage}
+	r := &Record{Channel: p.Channel, Plan: text, Stage: stage, later: laterVersion{program: sdk.Version}}
 	r.setPlan(p)
 	r.State = r.machine.Begin()
 	r.Code = r.machine.Code(r.State)

@@ -52,36 +52,36 @@ func (r *Record) inheritCode(last *Record, ch *sdk.Channel) {
 	}
 }
 
-// InheritVersions takes over what a replaced release knows of each service. It follows [Record.TakeOver] and
+// inheritVersions takes over what a replaced release knows of each service. It follows [Record.TakeOver] and
 // [Record.RecordOldVersions].
-func (r *Record) InheritVersions(last *Record) {
-	r.train.Replaced = map[string]versionPair{}
-	r.train.Patched = map[string]string{}
+func (r *Record) inheritVersions(last *Record) {
+	r.Facts.Inherited.Changes = map[string]VersionPair{}
+	r.Facts.Patched = map[string]string{}
 	for _, service := range last.KnownServices() {
 		r.inheritChange(last, service)
 	}
 	r.inheritEvidence(last) // it compares the changes of both releases, so it follows inheritChange
-	r.train.FollowsNoDeployment = !last.State.Deployed || last.hasNoAcceptedDeployment()
+	r.Facts.Inherited.HasNoDeployment = !last.State.Deployed || last.hasNoAcceptedDeployment()
 	first := r.First()
 	if r.Code.Of(first).IsInterrupted {
-		r.train.Contested = selectServices(r.Code.Of(first).Unknown, func(service string) bool {
+		r.Facts.Inherited.Contested = selectServices(r.Code.Of(first).Unknown, func(service string) bool {
 			requested := last.ChangeOf(service).Version(last.Code.Of(first).Wants)
 			return requested != r.ChangeOf(service).To || last.isContested(service, first)
 		})
 	}
 	if last.Code.Of(first.Other()).Wants == OldCode {
-		r.train.UntouchedUntil = last.untouchedUntil(first)
+		r.Facts.Inherited.UntouchedUntil = last.untouchedUntil(first)
 	}
-	for _, d := range slices.Concat(last.train.Offered, last.Facts.Differences) {
-		if difference.AddsCallable(d) && !slices.Contains(r.train.Offered, d) {
-			r.train.Offered = append(r.train.Offered, d)
+	for _, d := range slices.Concat(last.Facts.Inherited.Offered, last.Facts.Differences) {
+		if difference.AddsCallable(d) && !slices.Contains(r.Facts.Inherited.Offered, d) {
+			r.Facts.Inherited.Offered = append(r.Facts.Inherited.Offered, d)
 		}
 	}
 }
 
 func (r *Record) inheritChange(last *Record, service string) {
 	c := last.ChangeOf(service)
-	earlier, wasChanged := last.train.Replaced[service]
+	earlier, wasChanged := last.Facts.Inherited.Changes[service]
 	original := cmp.Or(earlier.From, c.From)
 	serving := r.Facts.Before[service]
 	listed, isListed := r.plan.Deploy.Versions[service]
@@ -89,22 +89,22 @@ func (r *Record) inheritChange(last *Record, service string) {
 	switch isReplacedByHand := serving != c.From && serving != c.To; {
 	case !c.IsChanged && isSameLine && serving != listed: // the line is older than a patch, and must not undo it
 		r.Facts.Before[service] = listed
-		r.train.Patched[service] = serving
+		r.Facts.Patched[service] = serving
 	case c.IsChanged && isReplacedByHand:
 		// This comes before the next cases, which would send a service that leaves the plan back behind its team's patch.
-		r.train.Replaced[service] = versionPair{serving, c.To}
+		r.Facts.Inherited.Changes[service] = VersionPair{serving, c.To}
 	case c.IsChanged && wasChanged && c.To == original && last.ListsVersions():
 		// The service has only returned to its first version. A pair of equal versions would stand for a script that
 		// has built other code under one version, and would restart its processes.
-		r.train.Replaced[service] = earlier
+		r.Facts.Inherited.Changes[service] = earlier
 	case c.IsChanged, last.keepsAcceptedVersion(service) && serving == last.Facts.Before[service]:
-		r.train.Replaced[service] = versionPair{original, c.To}
+		r.Facts.Inherited.Changes[service] = VersionPair{original, c.To}
 	}
 }
 
 // keepsAcceptedVersion reports whether the old code has a version that a replaced release has brought.
 func (r *Record) keepsAcceptedVersion(service string) bool {
-	replaced, wasChanged := r.train.Replaced[service]
+	replaced, wasChanged := r.Facts.Inherited.Changes[service]
 	return wasChanged && replaced.From != r.Facts.Before[service]
 }
 

@@ -26,7 +26,7 @@ func TestVersionProvesTheCodeOfAServiceThatHasLeft(t *testing.T) {
 		rec, _ := renderBegun(t, planHead+"deploy: {command: x, "+deploy+"}\n", "")
 		rec.Facts.Before = map[string]string{"cart": "1", "tax": serving}
 		if last != nil {
-			rec.InheritVersions(last)
+			rec.inheritVersions(last)
 		}
 		return rec
 	}

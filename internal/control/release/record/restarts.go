@@ -71,7 +71,7 @@ func (r *Record) isProvenByVersion(service string, d Deployment) bool {
 		return false // a version does not show which content the process has read
 	}
 	_, isListed := r.plan.Deploy.Versions[service]
-	replaced, wasChanged := r.train.Replaced[service]
+	replaced, wasChanged := r.Facts.Inherited.Changes[service]
 	return isListed || !wasChanged || replaced.isDistinct() // a replaced script may have built other code under one version
 }
 
@@ -96,13 +96,13 @@ func (r *Record) isContested(service string, color sdk.Color) bool {
 		return false
 	}
 	hasTurnedBack := slices.ContainsFunc(r.Log, func(c Change) bool { return slices.Contains([]Input{GiveUp, Rollback, Witness}, c.Input) })
-	return hasTurnedBack && r.DeploysService(service) || slices.Contains(r.train.Contested, service)
+	return hasTurnedBack && r.DeploysService(service) || slices.Contains(r.Facts.Inherited.Contested, service)
 }
 
 // untouchedUntil returns a time until which each process of a colour has started with the old code; zero if none is known.
 func (r *Record) untouchedUntil(color sdk.Color) time.Time {
 	if r.Replaces != nil && color == r.First() {
-		return r.train.UntouchedUntil
+		return r.Facts.Inherited.UntouchedUntil
 	}
 	return r.Began
 }
@@ -162,10 +162,10 @@ func (r *Record) DeploymentTime() time.Duration {
 	case r == nil:
 		return 0
 	case r.plan.IsConfigOnly(), r.LongestDeployment() == 0:
-		return r.train.UsualDeployment
+		return r.Facts.UsualDeployment
 	}
 	return r.LongestDeployment()
 }
 
 // InheritDeploymentTime keeps the time of a deployment for the forecast. last is the previous release, or nil.
-func (r *Record) InheritDeploymentTime(last *Record) { r.train.UsualDeployment = last.DeploymentTime() }
+func (r *Record) InheritDeploymentTime(last *Record) { r.Facts.UsualDeployment = last.DeploymentTime() }

@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/bluegreen-go/bluegreen/internal/control/fleet/counts"
 	"github.com/bluegreen-go/bluegreen/internal/control/plan"
 	"github.com/bluegreen-go/bluegreen/internal/control/verdict"
 )
@@ -33,20 +34,21 @@ type Operations struct {
 // maxOperationBytes limits the names of all operations in a record.
 const maxOperationBytes = 8 << 10
 
-// Results returns the result of each service: that of a verdict on the new code, or else the stored one. h may be nil.
-func (r *Record) Results(h *verdict.Health) map[string]Result {
+// results returns the result of each service: that of a verdict on the new code, or else the stored one. h may be nil.
+func (r *Record) results(h *verdict.Health) map[string]Result {
 	if h == nil || h.New != r.First() || r.State.isGoingBack() {
-		return r.train.Results
+		return r.Facts.Results
 	}
 	return resultsOf(h)
 }
 
-// ResultsForDisplay is like [Record.Results], but prefers those of [Record.RecordResultsAtStop].
+// ResultsForDisplay returns the result of each service. It prefers those of [Record.RecordResultsAtStop], and then those
+// of a verdict on the new code. h may be nil.
 func (r *Record) ResultsForDisplay(h *verdict.Health) map[string]Result {
-	if r.train.ResultsAtStop != nil && r.State.isGoingBack() {
-		return r.train.ResultsAtStop
+	if r.Facts.ResultsAtStop != nil && r.State.isGoingBack() {
+		return r.Facts.ResultsAtStop
 	}
-	return r.Results(h)
+	return r.results(h)
 }
 
 // RecordResultsAtStop keeps the results of the last verdict before an operator has turned the release back. That input
@@ -56,9 +58,9 @@ func (r *Record) RecordResultsAtStop(h *verdict.Health, revision int64) {
 	next := slices.IndexFunc(r.Log, func(c Change) bool { return c.Revision > revision })
 	switch {
 	case !r.State.isGoingBack():
-		r.train.ResultsAtStop = nil
+		r.Facts.ResultsAtStop = nil
 	case h != nil && h.New == r.First() && next >= 0 && (r.Log[next].Input == Abort || r.Log[next].Input == Rollback):
-		r.train.ResultsAtStop = limitOperations(resultsOf(h))
+		r.Facts.ResultsAtStop = limitOperations(resultsOf(h))
 	}
 }
 
@@ -94,12 +96,23 @@ func (r *Result) add(h *verdict.Health, o verdict.Operation) {
 	}
 }
 
-// RecordResults keeps the results of a verdict for the time after the comparison. A deployment of the first colour
-// outdates them.
-func (r *Record) RecordResults(h *verdict.Health) {
-	r.train.Results = limitOperations(r.Results(h))
+// Findings is what a runner has seen in one state of a release.
+type Findings struct {
+	Health     *verdict.Health // its last verdict; may be nil
+	Counts     counts.Table    // of the last reports
+	Suspicions []Suspicion
+}
+
+// RecordFindings keeps the findings of a state that ends with an input, for the time after the comparison. A deployment
+// of the first colour outdates the results.
+func (r *Record) RecordFindings(in Input, f Findings) {
+	r.Facts.Results = limitOperations(r.results(f.Health))
 	if r.Step().Phase == plan.Deploying {
-		r.train.Results = nil
+		r.Facts.Results = nil
+	}
+	r.recordSuspicions(f.Suspicions)
+	if in == GateBad || in == Ask {
+		r.recordCause(f.Counts, f.Health)
 	}
 }
 

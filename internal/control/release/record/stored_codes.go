@@ -8,8 +8,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/message/secret"
 )
 
-// The document has each reason and verdict in English. The codes are in one list, [train.Texts], which version 0.9.0
-// reads and keeps too. This file writes that list, and reads it.
+// The document has each reason and verdict in English. The codes are in one list, [train.Texts]. This file writes that
+// list, and reads it.
 
 // maxTexts is the length of [train.Texts].
 const maxTexts = 60
@@ -38,7 +38,7 @@ func (r *Record) collectCodes() (texts []message.Coded) {
 }
 
 // restoreCodes gives the reasons and verdicts of a parsed document their stored codes.
-func (r *Record) restoreCodes() {
+func (r *Record) restoreCodes(texts []message.Coded) {
 	stored := map[string]message.Message{} // by the English text in the document
 	add := func(m message.Message) {
 		stored[m.String()] = m
@@ -48,7 +48,7 @@ func (r *Record) restoreCodes() {
 		}
 	}
 	restore := func(plain message.Message) message.Message { return cmp.Or(stored[plain.String()], plain) }
-	for _, text := range r.train.Texts {
+	for _, text := range texts {
 		add(text.Message)
 	}
 	for i := range r.Log {
@@ -59,5 +59,4 @@ func (r *Record) restoreCodes() {
 		c.Why, c.Health = restore(c.Why), restore(c.Health)
 	}
 	r.reason = restore(message.Text(r.State.Why))
-	r.train.Texts = nil
 }

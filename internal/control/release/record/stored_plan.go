@@ -15,10 +15,10 @@ type storedPlan struct {
 	given givenPlan
 }
 
-// givenPlan has what the stored plan does not say. It is zero in a document that version 0.9.0 has written last.
+// givenPlan has what the stored plan does not say. It is zero in documents from before version 0.10.0.
 type givenPlan struct {
 	Text       string          `yaml:"givenPlan,omitempty"`
-	Supplement plan.Supplement `yaml:"planSupplement,flow,omitempty"`
+	Supplement plan.Supplement `yaml:"planSupplement,flow,omitempty" describes:"plan"`
 }
 
 // writeDefaults gives a new record its stored plan.
@@ -29,15 +29,6 @@ func (r *Record) writeDefaults() error {
 	text, err := plan.WriteDefaults(r.Plan, r.Stage)
 	r.storedPlan = storedPlan{text, givenPlan{r.Plan, r.plan.Supplement()}}
 	return err
-}
-
-// dropCopies makes the document of a large plan as small as version 0.9.0 made it. It drops the user's text, and the
-// default of verify.witness, for which 0.9.0 stores a second copy of the plan.
-func (r *Record) dropCopies() {
-	r.storedPlan.given.Text = ""
-	if r.storedPlan.given.Supplement.ForbidsWitness {
-		r.storedPlan.text = withoutWitness(r.storedPlan.text)
-	}
 }
 
 // restoreGivenPlan replaces the stored plan in the field Plan by the user's text.
@@ -51,6 +42,8 @@ func (r *Record) BeganWith(text string) bool {
 	if text == r.Plan || r.storedPlan.given.Text != "" {
 		return text == r.Plan
 	}
-	stored, err := plan.WriteDefaults(text, r.Stage) // version 0.9.0 drops the user's text when it changes the record
-	return err == nil && (stored == r.Plan || withoutWitness(stored) == r.Plan)
+	// The document lacks the user's text if that was too large, or if an earlier version has written it.
+	given, err := plan.WriteDefaults(text, r.Stage)
+	stored, _ := plan.WriteDefaults(r.Plan, r.Stage) // after an error, it matches no plan
+	return err == nil && (given == r.Plan || given == stored)
 }

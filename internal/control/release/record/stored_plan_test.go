@@ -15,14 +15,16 @@ import (
 
 const shortestPlan = "apiVersion: bluegreen/v1\nchannel: shop\nrelease: r1   # the user's comment\n\nidle: true\ndeploy: {command: x, versions: {order: 1.10}}\n"
 
-// rewrittenBy090 returns a document without the fields that version 0.9.0 drops.
-func rewrittenBy090(t *testing.T, text string) string {
+// withoutGivenPlan returns a document as the versions before 0.10.0 have stored it.
+func withoutGivenPlan(t *testing.T, text string) string {
 	t.Helper()
-	var root yaml.Node
-	if err := yaml.Unmarshal([]byte(text), &root); err != nil || !removeField(&root, []string{"givenPlan"}) || !removeField(&root, []string{"planSupplement"}) {
-		t.Fatalf("cannot remove the new fields: %v\n%s", err, text)
+	var fields map[string]any
+	if err := yaml.Unmarshal([]byte(text), &fields); err != nil || fields["givenPlan"] == nil || fields["planSupplement"] == nil {
+		t.Fatalf("cannot remove the fields: %v\n%s", err, text)
 	}
-	rewritten, err := yaml.Marshal(&root)
+	delete(fields, "givenPlan")
+	delete(fields, "planSupplement")
+	rewritten, err := yaml.Marshal(fields)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -41,12 +43,12 @@ func TestRecordKeepsItsDefaultsAndTheUsersText(t *testing.T) {
 	if again, err := rec.Render(); again != text {
 		t.Errorf("got another document at the second write, %v:\n%s", err, again)
 	}
-	old, err := Parse("shop", rewrittenBy090(t, text))
+	old, err := Parse("shop", withoutGivenPlan(t, text))
 	if err != nil {
 		t.Fatal(err)
 	}
 	if p := old.plan; len(p.Steps()) != len(begun.plan.Steps()) || p.Verify.AllowsWitness() || !p.Messages.Ramp || !p.Jobs.Ramp {
-		t.Errorf("got the plan %+v after a write of version 0.9.0, want the same defaults", p)
+		t.Errorf("got the plan %+v without the supplement, want the same defaults", p)
 	}
 	for _, r := range []*Record{rec, old} {
 		if !r.BeganWith(shortestPlan) || r.BeganWith(shortestPlan+"first: green\n") {
@@ -98,7 +100,7 @@ func TestOnlyAnOrdinaryReleaseNeedsTrials(t *testing.T) {
 }
 
 func TestDefaultsLeaveRoomForALargePlan(t *testing.T) {
-	text := planHead + deploymentOf(1000)
+	text := planHead + deploymentOf(2000)
 	p, err := plan.Parse(text)
 	if err != nil {
 		t.Fatal(err)
@@ -120,21 +122,28 @@ func TestDefaultsLeaveRoomForALargePlan(t *testing.T) {
 	}
 }
 
-// Version 0.9.0 cannot store the records that must not fit.
-func TestReleaseBeginsOnlyIfVersion090CanStoreItsAbort(t *testing.T) {
-	const trace = "traceURL: http://t/{traceId}\n"
-	for _, tt := range []struct {
-		fields   string
-		services int
-		fits     bool
-	}{{"", 1800, true}, {"", 2478, false}, {trace, 600, true}, {trace, 792, false}} {
-		text := planHead + tt.fields + deploymentOf(tt.services)
+// Version 0.10.0 has stored a large plan without the user's text, and without the default of verify.witness.
+func TestLargePlanOfVersion0100IsRecognized(t *testing.T) {
+	_, text := renderBegun(t, shortestPlan+"verify: {hold: 1m}\n", "")
+	text = strings.Replace(withoutGivenPlan(t, text), ", witness: false", "", 1) + "planSupplement: {forbidsWitness: true}\n"
+	rec, err := Parse("shop", text)
+	if err != nil || strings.Contains(rec.Plan, "witness") {
+		t.Fatalf("got %v, want a plan without the field, in\n%s", err, text)
+	}
+	if !rec.BeganWith(shortestPlan+"verify: {hold: 1m}\n") || rec.BeganWith(shortestPlan) || rec.plan.Verify.AllowsWitness() {
+		t.Errorf("want only the user's text to match, and no witness, in\n%s", text)
+	}
+}
+
+func TestReleaseBeginsOnlyIfItsRecordHasRoomForAnAbort(t *testing.T) {
+	for services, fits := range map[int]bool{2600: true, 2750: false} {
+		text := planHead + "traceURL: http://t/{traceId}\n" + deploymentOf(services)
 		p, err := plan.Parse(text)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := Begun(p, text, "").CheckSize(); (err == nil) != tt.fits {
-			t.Errorf("%d services and %q: got %v, want it to fit: %t", tt.services, tt.fields, err, tt.fits)
+		if err := Begun(p, text, "").CheckSize(); (err == nil) != fits {
+			t.Errorf("%d services: got %v, want it to fit: %t", services, err, fits)
 		}
 	}
 }

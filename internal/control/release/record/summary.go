@@ -28,7 +28,7 @@ type Summary struct {
 	Details `yaml:"details,flow,omitempty"`
 }
 
-// Details has the parts of a [Summary] that the lists of version 0.9.0 lack. It is zero if they are unknown.
+// Details has the parts of a [Summary] that a stored list may lack. It is zero if they are unknown.
 type Details struct {
 	// Services has the services whose code or configuration the release changes, sorted by name.
 	Services []ReleasedService `yaml:"services,omitempty" json:"services,omitempty"`

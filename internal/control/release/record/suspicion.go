@@ -43,18 +43,15 @@ func (s *Suspicion) UnmarshalYAML(decode func(any) error) error {
 // maxSuspicions limits the size of the stored release. The last ones stay, because they have led to its result.
 const maxSuspicions = 5
 
-// Suspicions returns the stored suspicions, oldest first.
-func (r *Record) Suspicions() []Suspicion { return r.train.Suspicions }
-
-// RecordSuspicions adds the suspicions that are newer than the stored ones.
-func (r *Record) RecordSuspicions(found []Suspicion) {
-	all := slices.Clip(r.train.Suspicions)
+// recordSuspicions adds the suspicions that are newer than the stored ones.
+func (r *Record) recordSuspicions(found []Suspicion) {
+	all := slices.Clip(r.Facts.Suspicions)
 	for _, s := range found {
 		if len(all) == 0 || s.At.After(all[len(all)-1].At) {
 			all = append(all, s)
 		}
 	}
-	r.train.Suspicions = all[max(0, len(all)-maxSuspicions):]
+	r.Facts.Suspicions = all[max(0, len(all)-maxSuspicions):]
 }
 
 // CauseOf returns the worst operation behind a finding, with some of its requests; nil if the reports have none.

@@ -29,7 +29,7 @@ func (r *Record) MayHaveNewCode(id sdk.Identity) bool {
 // hasNoAcceptedDeployment reports whether each call that should deploy the new code has returned an error. A call that
 // was interrupted does not count as one: its restarts may be queued.
 func (r *Record) hasNoAcceptedDeployment() bool {
-	if len(r.Log) == 0 || r.Log[0].Input != Begin || r.Replaces != nil && !r.train.FollowsNoDeployment {
+	if len(r.Log) == 0 || r.Log[0].Input != Begin || r.Replaces != nil && !r.Facts.Inherited.HasNoDeployment {
 		return false
 	}
 	deployment := plan.Step{}

@@ -36,7 +36,7 @@ func (c ServiceChange) isAbsentIn(code Code) bool {
 }
 
 // hasDistinctVersions reports whether the version of a process tells the old code from the new.
-func (c ServiceChange) hasDistinctVersions() bool { return versionPair{c.From, c.To}.isDistinct() }
+func (c ServiceChange) hasDistinctVersions() bool { return VersionPair{c.From, c.To}.isDistinct() }
 
 // ChangeOf returns what the release does to a service.
 func (r *Record) ChangeOf(service string) ServiceChange {
@@ -48,7 +48,7 @@ func (r *Record) ChangeOf(service string) ServiceChange {
 		c.From, c.To = d.Controller.From[service], d.Controller.To[service]
 		c.IsChanged = r.namesService(service) || c.To != c.From
 	case r.ListsVersions():
-		c.To = cmp.Or(d.Versions[service], r.train.Replaced[service].From, c.From)
+		c.To = cmp.Or(d.Versions[service], r.Facts.Inherited.Changes[service].From, c.From)
 		c.IsChanged = c.To != c.From
 	default: // only the script knows the version, until its processes report it
 		c.To = cmp.Or(r.Facts.After[service], d.Version)
@@ -59,7 +59,7 @@ func (r *Record) ChangeOf(service string) ServiceChange {
 	case c.IsRemoved:
 		c.To = ""
 	case !c.IsChanged:
-		c.From = cmp.Or(r.train.Patched[service], c.From)
+		c.From = cmp.Or(r.Facts.Patched[service], c.From)
 		c.To = c.From
 	}
 	return c

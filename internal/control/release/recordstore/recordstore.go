@@ -35,7 +35,11 @@ func (c Client) Load(ctx context.Context, channel string, known *record.Record) 
 	case known != nil && known.StoredText() == text:
 		return known, nil
 	}
-	rec, err := record.ParseWith(func(into any) error { return c.Store.Documents().Unmarshal(catalog.Release, text, into) }, channel, text)
+	tree, err := c.Store.Documents().ParseRecord(text)
+	if err != nil {
+		return nil, message.AboutRelease.NewError(channel, err)
+	}
+	rec, err := record.Decode(channel, text, tree)
 	if err == nil {
 		err = c.ReadDeploymentStart(ctx, rec)
 	}
@@ -66,7 +70,7 @@ func (c Client) ReadDeploymentStart(ctx context.Context, rec *record.Record) err
 // If the store has [store.WithNeutral], the record keeps that option for later runners.
 func (c Client) Save(ctx context.Context, rec *record.Record) error {
 	if c.Store.AllowsNeutral() {
-		rec.AllowNeutral()
+		rec.Facts.AllowsNeutral = true
 	}
 	text, err := rec.Render()
 	if err == nil {
@@ -127,7 +131,7 @@ func (c Client) Fenced(rec *record.Record) *store.Store {
 	w := rec.ParsedPlan().Waits
 	opts := []store.Option{store.WithFence(rec.Revision), store.WithAuthor(cmp.Or(rec.TurnedBackBy(), c.Author)), store.WithNote(rec.Release()), store.WithChangingServices(rec.AddedOrRemovedServices()...)}
 	opts = append(opts, store.WithCourse(rec.Course()))
-	if rec.AllowsNeutral() {
+	if rec.Facts.AllowsNeutral {
 		opts = append(opts, store.WithNeutral(true))
 	}
 	if rec.ParsedPlan().Replicas != nil {

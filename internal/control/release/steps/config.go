@@ -75,8 +75,8 @@ func (e *Executor) CheckNoOtherConfigRelease(ctx context.Context, rec *record.Re
 		if err != nil || other.State.Over() {
 			continue // the compare-and-set at the end still protects the document
 		}
-		for _, name := range record.ConfigNames(other.ChangedConfig()) {
-			if slices.Contains(record.ConfigNames(rec.ChangedConfig()), name) {
+		for _, name := range other.Facts.Config.Changed().Names() {
+			if slices.Contains(rec.Facts.Config.Changed().Names(), name) {
 				return textDocumentInUse.NewError(name, record.ErrRuns, other.Release(), channel)
 			}
 		}
@@ -105,7 +105,7 @@ func (e *Executor) deployConfig(ctx context.Context, rec *record.Record, ch *sdk
 	if err := configs.Pin(ctx, color, pins); err != nil {
 		return err
 	}
-	return configs.AwaitApplied(ctx, color, record.ConfigNames(rec.Facts.Config), nil, func(id sdk.Identity) bool { return !slices.Contains(pins.Restarts, id.Service) })
+	return configs.AwaitApplied(ctx, color, rec.Facts.Config.Names(), nil, func(id sdk.Identity) bool { return !slices.Contains(pins.Restarts, id.Service) })
 }
 
 // findPins returns the copies that a colour with the code reads instead of the originals.
@@ -132,9 +132,9 @@ func awaitConfigDeployed(ctx context.Context, rec *record.Record, s *store.Store
 	}
 	var mustBeRead []appconfig.Name
 	if rec.Code.Of(color).Wants == record.NewCode {
-		mustBeRead = record.ConfigNames(rec.ChangedConfig())
+		mustBeRead = rec.Facts.Config.Changed().Names()
 	}
-	return s.Configs(rec.Channel).AwaitApplied(ctx, color, record.ConfigNames(rec.Facts.Config), mustBeRead, func(sdk.Identity) bool { return true })
+	return s.Configs(rec.Channel).AwaitApplied(ctx, color, rec.Facts.Config.Names(), mustBeRead, func(sdk.Identity) bool { return true })
 }
 
 // revertRedeployedConfig gives the drained second colour the old content back, before an abort opens it.
@@ -156,7 +156,7 @@ func (e *Executor) revertRedeployedConfig(ctx context.Context, rec *record.Recor
 	if err := configs.Pin(ctx, color, pins); err != nil {
 		return err
 	}
-	err = configs.AwaitApplied(ctx, color, record.ConfigNames(rec.Facts.Config), nil, func(id sdk.Identity) bool { return ch.IsExpectedVersion(id.Service, color, id.Version) })
+	err = configs.AwaitApplied(ctx, color, rec.Facts.Config.Names(), nil, func(id sdk.Identity) bool { return ch.IsExpectedVersion(id.Service, color, id.Version) })
 	if wait, ok := errors.AsType[*store.WaitError](err); ok && wait.Cause == nil || errors.Is(err, appconfig.ErrNotApplied) {
 		return textCannotRestoreConfig.NewError(record.Abort, record.ErrIllegal, message.Color(color), err)
 	}
@@ -181,7 +181,7 @@ func (e *Executor) finish(ctx context.Context, s *store.Store, rec *record.Recor
 	if err := e.CheckUpToDate(ctx, rec); err != nil { // the next release may have stored its copies
 		return err
 	}
-	return s.Configs(rec.Channel).CleanUp(ctx, rec.ConfigCopies())
+	return s.Configs(rec.Channel).CleanUp(ctx, rec.Facts.Config.Copies())
 }
 
 // configWrite is a content that a release pins, and writes over the original at its end.

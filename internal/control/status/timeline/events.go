@@ -54,7 +54,7 @@ func history(rec *record.Record) []Event {
 		e.Users = Worse
 		insert(e)
 	}
-	for _, s := range rec.Suspicions() {
+	for _, s := range rec.Facts.Suspicions {
 		insert(suspicionEvent(s))
 	}
 	return all

@@ -62,8 +62,8 @@ func TestSuspicionIsToldOnceAndStaysInTheHistory(t *testing.T) {
 	if want := []string{"1 " + told, "6 no longer suspects payment"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
-	r.RecordSuspicions(w.Found)
-	r.give(record.Elapsed, "").RecordSuspicions(w.Found)
+	r.RecordFindings(record.Elapsed, record.Findings{Suspicions: w.Found})
+	r.give(record.Elapsed, "").RecordFindings(record.Elapsed, record.Findings{Suspicions: w.Found})
 	if history := fmt.Sprint(Of(r.Record, Input{}).Events); strings.Count(history, told) != 1 {
 		t.Errorf("got the history %s, want the suspicion once", history)
 	}

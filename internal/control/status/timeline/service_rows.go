@@ -103,8 +103,8 @@ func describeService(rec *record.Record, name string, result record.Result) Serv
 		row.Untried, row.Failing = Operations(result.Untried), Operations(result.Failing)
 	}
 	before := cmp.Or(rec.Facts.Before[name], c.From)
-	replaced, wasChanged := rec.ReplacedVersion(name)
-	isAmended := wasChanged && replaced != c.To
+	replaced, wasChanged := rec.Facts.Inherited.Changes[name]
+	isAmended := wasChanged && replaced.To != c.To
 	switch p := rec.ParsedPlan(); {
 	case c.IsRemoved:
 		row.Note = noteRemoved.New()
@@ -112,16 +112,16 @@ func describeService(rec *record.Record, name string, result record.Result) Serv
 		row.Note = noteNew.New()
 	case slices.Contains(p.Add, name):
 		row.Note = noteJoins.New()
-	case !c.IsChanged && rec.IsPatched(name):
+	case !c.IsChanged && rec.Facts.Patched[name] != "":
 		row.From, row.Note = before, notePatched.New()
-	case isAmended && !p.Deploys(name) && replaced != "":
-		row.Note = noteLeavesVersion.New(replaced)
+	case isAmended && !p.Deploys(name) && replaced.To != "":
+		row.Note = noteLeavesVersion.New(replaced.To)
 	case isAmended && !p.Deploys(name):
 		row.Note = noteLeaves.New()
 	case c.IsChanged && c.To == "":
 		row.Note = noteByScript.New()
-	case isAmended && replaced != "":
-		row.Note = noteReplaces.New(replaced)
+	case isAmended && replaced.To != "":
+		row.Note = noteReplaces.New(replaced.To)
 	case !c.IsChanged && row.IsChanged:
 		row.Note = noteConfigured.New()
 	case !c.IsChanged && row.IsInTrouble:

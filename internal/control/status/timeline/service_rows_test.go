@@ -20,11 +20,11 @@ func TestCauseOfAFaultComesFirstAndOutlastsTheComparison(t *testing.T) {
 	rec := record.Begun(p, "", "")
 	rec.Facts.Before = map[string]string{"auth": "1", "mail": "1", "order": "1", "stock": "1", "web": "1"}
 	failing := verdict.Operation{Service: "stock", Requests: sdk.PerColor[int64]{Blue: 7, Green: 90}, Failed: sdk.PerColor[int64]{Blue: 6}}
-	rec.RecordResults(&verdict.Health{
+	rec.RecordFindings(record.Done, record.Findings{Health: &verdict.Health{
 		New: sdk.Blue, Operations: []verdict.Operation{failing, failing},
 		Services: map[string]verdict.State{"auth": verdict.NoEvidence, "mail": verdict.Healthy, "order": verdict.Worse, "stock": verdict.Worse, "web": verdict.Worse},
 		Findings: []verdict.Finding{{Service: "stock"}, {Service: "order", IsPassedOn: true}, {Service: "web", IsPassedOn: true}},
-	})
+	}})
 	table := Of(rec, Input{Health: &verdict.Health{New: sdk.Green}}).Services
 	var got []string
 	for _, s := range table.Rows {
@@ -55,7 +55,7 @@ func TestUntriedWorkOutlastsTheComparisonWithinALimit(t *testing.T) {
 	for i := range 2000 {
 		h.Operations = append(h.Operations, verdict.Operation{Service: "order", Name: fmt.Sprint("Method", i), State: verdict.Untried})
 	}
-	rec.RecordResults(h)
+	rec.RecordFindings(record.Done, record.Findings{Health: h})
 	var got []string
 	for _, s := range Of(rec, Input{}).Services.Rows {
 		got = append(got, fmt.Sprintf("%s %s %d %t %s%s", s.Name, s.Verdict, s.Untried.Count(), s.Untried.More > 0, s.Failing, s.Note))

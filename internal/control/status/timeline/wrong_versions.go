@@ -28,8 +28,8 @@ func wrongVersions(rec *record.Record, late []string, reports []sdk.Report) map[
 			continue
 		}
 		c := rec.ChangeOf(id.Service)
-		replaced, wasChanged := rec.ReplacedVersion(id.Service)
-		isKnown := id.Version == c.From || id.Version == c.To || wasChanged && id.Version == replaced
+		replaced, wasChanged := rec.Facts.Inherited.Changes[id.Service]
+		isKnown := id.Version == c.From || id.Version == c.To || wasChanged && id.Version == replaced.To
 		if !isKnown {
 			notes[id.Service] = noteWrongVersion.New(message.Color(color), id.Version, c.Version(rec.Code.Of(color).Wants))
 		}

@@ -7,11 +7,10 @@ import (
 	"slices"
 	"time"
 
-	"go.yaml.in/yaml/v3"
-
 	"github.com/bluegreen-go/bluegreen/internal/input/fields"
 	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
+	"github.com/bluegreen-go/bluegreen/internal/rules/unknown"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -33,6 +32,8 @@ type Entry struct {
 	By       string    `yaml:"by" json:"by"`
 	Note     string    `yaml:"note,omitempty" json:"note,omitempty"`
 	Document string    `yaml:"document" json:"document"`
+	// Unknown has the fields of later versions. An entry never changes, so they stay true.
+	Unknown map[string]any `yaml:",inline" json:",embed"`
 }
 
 // Channel parses the document.
@@ -42,6 +43,8 @@ type history struct {
 	APIVersion string  `yaml:"apiVersion"`
 	Channel    string  `yaml:"channel"`
 	Entries    []Entry `yaml:"entries"` // by revision
+
+	unknown unknown.Fields
 }
 
 // History returns the last documents of the channel, oldest first. If the archive is damaged, it warns once and returns
@@ -78,7 +81,8 @@ func LoadHistory(ctx context.Context, load func(context.Context, string) (string
 
 func readHistory(channel, text string) (history, error) {
 	h := history{APIVersion: sdk.APIVersion, Channel: channel}
-	if err := yaml.Unmarshal([]byte(text), &h); err != nil {
+	var err error
+	if h.unknown, err = unknown.Unmarshal(text, &h); err != nil {
 		return h, textHistoryBeginAgain.NewError(channel, ErrDamagedHistory, err, catalog.History+channel)
 	}
 	return h, nil
@@ -127,7 +131,7 @@ func newestEntries(entries []Entry) []Entry {
 // renderHistory removes the oldest entries until the history fits.
 func renderHistory(h history) (string, error) {
 	for {
-		text, err := sdk.Render(h)
+		text, err := sdk.Render(h.unknown.AddTo(h))
 		tooLong := len(text) > maxHistoryBytes || errors.Is(err, sdk.ErrTooLarge) || len(text) > MaxStoredBytes && len(h.Entries) > minHistoryEntries
 		if !tooLong || len(h.Entries) <= 1 {
 			return text, err

@@ -32,15 +32,11 @@ func (c *ParseCache[T]) Parse(id, text string, parse func(text string) (T, error
 // Store adds a text that the caller has parsed. The caller must not change the value afterwards.
 func (c *ParseCache[T]) Store(id, text string, value T) { c.byID.Store(id, parsed[T]{text, value}) }
 
-// Unmarshal is like [yaml.Unmarshal], for a document whose readers change their results. It keeps the syntax tree of the
-// last text of each kind, which is most of the work. Trees are large, so the channels share that one place.
-func (c Client) Unmarshal(kind, text string, into any) error {
-	tree, err := c.State.trees.Parse(kind, text, func(text string) (*yaml.Node, error) {
+// ParseRecord returns the syntax tree of a release's record, which is most of the work of reading it. The caller must not
+// change the tree. Trees are large, so the client keeps only the last one, of any channel.
+func (c Client) ParseRecord(text string) (*yaml.Node, error) {
+	return c.State.trees.Parse("", text, func(text string) (*yaml.Node, error) {
 		tree := &yaml.Node{}
 		return tree, yaml.Unmarshal([]byte(text), tree)
 	})
-	if err != nil {
-		return err
-	}
-	return tree.Decode(into)
 }
