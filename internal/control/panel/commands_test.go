@@ -7,9 +7,12 @@ import (
 	"net/url"
 	"regexp"
 	"strings"
+	"sync"
 	"testing"
+	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/control/panel/auth"
+	"github.com/bluegreen-go/bluegreen/internal/control/plan"
 	"github.com/bluegreen-go/bluegreen/internal/control/plan/given"
 	"github.com/bluegreen-go/bluegreen/internal/control/release"
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
@@ -94,10 +97,47 @@ func TestPanelDrainsNoColourForARollbackThatItWasNotGiven(t *testing.T) {
 	})
 }
 
+// Both colours have the new code, so users get the old one only by a deployment.
+func TestPanelHandsARollbackOverToALivingRunner(t *testing.T) {
+	for _, isAlive := range []bool{true, false} {
+		memnet.Test(t, func(t *testing.T) {
+			e := newTestPanel(t, WithRuns())
+			r := release.NewRunner(e.store, release.WithDeployer(reportingDeployer{e}))
+			if _, err := r.Begin(t.Context(), scriptWithoutHolds+"balance: {steps: [10], manual: true}\n"); err != nil {
+				t.Fatal(err)
+			}
+			ctx, stop := context.WithCancel(t.Context())
+			var runner sync.WaitGroup
+			defer runner.Wait()
+			defer stop()
+			runner.Go(func() { _, _ = r.Run(ctx, "checkout") }) // the record shows its result
+			time.Sleep(10 * time.Minute)
+			if !isAlive {
+				stop()
+				time.Sleep(time.Minute) // the panel takes the release over, and must not hand over to itself
+			}
+			if rec := e.releaseRecord(); rec.State.Status != record.Waiting || rec.Step().Phase != plan.Balancing {
+				t.Fatalf("got %+v, want a release that waits with the new code on both colours", rec.State)
+			}
+			const path = "/channels/checkout/say/rollback"
+			if isAlive {
+				wantContains(t, e.browser().get(path), "the process that runs the release deploys the old code")
+			}
+			status, body := e.browser().post(path, url.Values{"at": {fmt.Sprint(e.releaseRecord().Revision)}, "confirm": {"checkout"}})
+			time.Sleep(10 * time.Minute)
+			if state := e.releaseRecord().State; (status == http.StatusSeeOther) != isAlive || (state.Status == record.GivenUp) != isAlive || state.IsRollback() != isAlive {
+				t.Errorf("with a living runner: %t: got status %d and %+v\n%s", isAlive, status, state, body)
+			}
+		})
+	}
+}
+
+const scriptWithoutHolds = scriptForAllMembers + "ramp: {steps: []}\ngates: [{name: headroom, headroom: {off: true}}, {name: split, split: {off: true}}]\n"
+
 // completeWithScript runs a release whose plan has a command in another process.
 func (e *testPanel) completeWithScript() {
 	r := release.NewRunner(e.store, release.WithDeployer(reportingDeployer{e}), release.WithFailFast(true))
-	_, err := r.Begin(e.t.Context(), scriptForAllMembers+"ramp: {steps: []}\ngates: [{name: headroom, headroom: {off: true}}, {name: split, split: {off: true}}]\n")
+	_, err := r.Begin(e.t.Context(), scriptWithoutHolds)
 	if err == nil {
 		_, err = r.Run(e.t.Context(), "checkout")
 	}

@@ -4,7 +4,7 @@
 //   - [NewRunner] returns a runner. With [WithDeployer], your program installs the code.
 //   - [Runner.Begin] stores a release, and [Runner.Run] executes it.
 //   - [Runner.Get] returns its [record.Record], and [WithObserver] reports each [record.Change].
-//   - [Runner.Submit] stores the decision of an operator, such as [record.Continue] or [record.Rollback].
+//   - [Runner.Submit] stores the decision of an operator, such as [record.Continue]. [Runner.Rollback] begins the way back.
 //   - [Runner.Abort] moves all traffic to the old code at once.
 //
 // The state of a release is a document next to the channel's document. Each change of it is a compare-and-swap.

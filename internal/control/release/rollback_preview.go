@@ -39,6 +39,10 @@ type RollbackPreview struct {
 	Command string `json:"command,omitempty"`
 	// ShiftsFirst means that users get the old code before the next deployment.
 	ShiftsFirst bool `json:"-"`
+	// Course says how far this process takes the rollback.
+	Course RollbackCourse `json:"-"`
+
+	channel string
 }
 
 var (
@@ -53,13 +57,14 @@ var (
 
 func (p *RollbackPreview) warn(texts ...message.Message) { p.Warnings = append(p.Warnings, texts...) }
 
-// PreviewRollback returns what the input [record.Rollback] would do, or what is left of a rollback in
+// PreviewRollback returns what [Runner.Rollback] would do, or what is left of a rollback in
 // progress. It changes nothing. The error is that of [Runner.Submit].
 func (r *Runner) PreviewRollback(ctx context.Context, channel string) (*RollbackPreview, error) {
 	rec, err := r.client().Load(ctx, channel, nil)
 	if err != nil {
 		return nil, err
 	}
+	stored := *rec
 	doubts := r.describeDoubtsAboutRollback(ctx, rec)
 	if rec.State.Over() || rec.CheckInput(record.Rollback, nil) == nil {
 		if err := r.prepareInput(ctx, rec, record.Rollback); err != nil {
@@ -77,7 +82,7 @@ func (r *Runner) PreviewRollback(ctx context.Context, channel string) (*Rollback
 	if !reporting.IsLarge(ch) {
 		reports, _ = r.store.ChannelReports(ctx, ch)
 	}
-	p := &RollbackPreview{Aborts: rec.State.Status == record.Aborting}
+	p := &RollbackPreview{Aborts: rec.State.Status == record.Aborting, channel: channel}
 	p.warn(doubts...)
 	p.warn(describeLosses(rec, ch, reports)...)
 	if err := plan.CheckCredentials(rec.Plan, ch.Services...); err != nil {
@@ -96,6 +101,7 @@ func (r *Runner) PreviewRollback(ctx context.Context, channel string) (*Rollback
 	if p.addActions(rec, ch) && r.deployer == nil {
 		r.checkMayDeploy(ctx, &before, p)
 	}
+	p.Course = chooseCourse(p, r.caller, stored.State.IsRollback(), func() bool { return r.CanHandOver(ctx, &stored) })
 	return p, nil
 }
 
@@ -103,6 +109,9 @@ func (r *Runner) PreviewRollback(ctx context.Context, channel string) (*Rollback
 func (r *Runner) checkMayDeploy(ctx context.Context, rec *record.Record, p *RollbackPreview) {
 	commands := given.OfDeployment(rec.ParsedPlan())
 	if len(commands) == 0 {
+		if isUnknown := rec.ParsedPlan().Deploy.Method() == nil && !rec.ParsedPlan().IsConfigOnly(); isUnknown {
+			p.CannotDeploy = rec.NeededVersion().String()
+		}
 		return
 	}
 	p.Command = commands[0].Redacted()

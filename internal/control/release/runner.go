@@ -42,6 +42,8 @@ type Runner struct {
 	commands         *given.Set
 	addsOwnPlans     bool     // to commands; see [WithCommands]
 	approvedServices []string // see [WithApprovalOf]
+	caller           Caller
+	startAbort       AbortStarter // nil: a rollback waits for its abort
 }
 
 // NewRunner returns a runner over a store.

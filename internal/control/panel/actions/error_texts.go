@@ -11,6 +11,7 @@ var (
 	textForeignService  = message.Declare("form.foreign-service", "%w %q, which has the service %s; leave the service out, or ask an operator of that channel to remove it there")
 	textIllegalMove     = message.Declare("form.illegal-move", "channel %s: %s: %w at revision %d by %s (%s)")
 	textNotGiven        = message.Declare("form.not-given", "%s: %w: this panel was not given the deployment of the stored plan; let an admin confirm it on the tab Commands, or run \"bluegreen rollback %s\" where you run apply")
+	textOnlyAborts      = message.Declare("form.only-aborts", "this panel only shifts the traffic, because it cannot deploy the old code: %s; then run \"bluegreen rollback %s\" where you run apply")
 	textOtherChannel    = message.Declare("form.other-channel", "plan: channel: %q is not the channel of this page (want %s)")
 	textPageOutdated    = message.Declare("form.page-outdated", "channel %s: it is at revision %d, but the page showed revision %d: %w")
 	textChannelDetail   = message.Declare("prefix.channel-detail", "channel %s: %w: %s")

@@ -2,7 +2,6 @@ package actions
 
 import (
 	"context"
-	"errors"
 	"log/slog"
 	"net/http"
 	"slices"
@@ -59,7 +58,7 @@ func (h *InputHandler) newConfirmation(w http.ResponseWriter, r *http.Request) (
 			h.Writer.ShowActionError(w, r, err)
 			return q, false
 		}
-		if q.Warning = v.Translate(message.Join(p.Warnings...)); !p.Aborts && rec.Code.Of(p.Lead.Other()).Wants == record.NewCode {
+		if q.Warning = v.Translate(message.Join(append(p.Warnings, h.describeCourse(p, channel))...)); !p.Aborts && rec.Code.Of(p.Lead.Other()).Wants == record.NewCode {
 			q.Effect = v.Text("effect.rollback", v.Color(p.Lead), v.Color(p.Lead.Other()))
 		}
 	}
@@ -158,45 +157,4 @@ func (h *InputHandler) abort(ctx context.Context, u auth.User, channel string, a
 		_, err := release.NewRunner(s, release.WithAuthor(u.Name), release.WithDecidedOn(at), release.WithCommands(h.Releases.Commands)).Abort(ctx, channel, why)
 		return err
 	})
-}
-
-// previewRollback returns what a rollback does. It returns an error if this panel would drain a colour
-// and could not deploy to it.
-func (h *InputHandler) previewRollback(ctx context.Context, channel string) (*release.RollbackPreview, error) {
-	p, err := release.NewRunner(h.Store, h.Releases.RunnerOptions...).PreviewRollback(ctx, channel)
-	switch {
-	case err != nil, !h.Releases.IsEnabled, p.Aborts, p.LacksCommand && p.ShiftsFirst:
-	case p.LacksCommand:
-		return nil, textNotGiven.NewError(record.Rollback, record.ErrIllegal, channel)
-	case p.CannotDeploy != "":
-		return nil, textCannotDeploy.NewError(record.Rollback, record.ErrIllegal, p.CannotDeploy, channel)
-	}
-	return p, err
-}
-
-// rollBack begins a rollback. If the old code still runs, it gets the traffic whether or not a process
-// runs the release.
-func (h *InputHandler) rollBack(r *http.Request, channel string, at int64, why string) error {
-	ctx, u := r.Context(), auth.UserFromRequest(r)
-	last, err := release.NewRunner(h.Store).Get(ctx, channel)
-	if err == nil && last.State.Over() { // its services may have moved to other channels since
-		err = h.checkRoleLimit(r, channel, servicesOfPlan(last.ParsedPlan()))
-	}
-	if err != nil {
-		return err
-	}
-	if _, err := h.previewRollback(ctx, channel); err != nil {
-		return err
-	}
-	rec, err := release.NewRunner(h.storeForUser(u), release.WithAuthor(u.Name), release.WithDecidedOn(at)).Submit(ctx, channel, record.Rollback, why)
-	if err != nil {
-		return err
-	}
-	defer h.Releases.start(rec) // no process runs a release that was completed
-	if rec.State.Status == record.Aborting {
-		if err := h.abort(ctx, u, channel, 0, why); !errors.Is(err, record.ErrIllegal) { // a runner was faster
-			return err
-		}
-	}
-	return nil
 }

@@ -27,6 +27,7 @@ type ReleaseRunner struct {
 	Goroutines      *sync.WaitGroup
 
 	busyChannels           sync.Map // has the channels with a goroutine that runs or checks their release
+	runningChannels        sync.Map // has those whose goroutine runs it
 	locallyStartedReleases sync.Map // channel → name of the last release that began in this panel
 }
 
@@ -36,6 +37,17 @@ func (rs *ReleaseRunner) start(rec *record.Record) {
 		rs.locallyStartedReleases.Store(rec.Channel, rec.Release())
 		rs.runInBackground(rec)
 	}
+}
+
+// callerFor returns what this panel is for the release of a channel.
+func (rs *ReleaseRunner) callerFor(channel string) release.Caller {
+	switch _, isRunning := rs.runningChannels.Load(channel); {
+	case !rs.IsEnabled:
+		return release.Viewer
+	case isRunning:
+		return release.RunningService
+	}
+	return release.IdleService
 }
 
 // ResumeAbandoned runs the releases in the snapshot that no live process runs.
@@ -63,9 +75,11 @@ func (rs *ReleaseRunner) runInBackground(rec *record.Record) {
 		r := release.NewRunner(rs.Store, append([]release.Option{
 			release.WithLogger(log), release.WithObserver(func(c record.Change) { log.Info("release: " + c.String()) }),
 		}, rs.RunnerOptions...)...)
-		if !rs.hasNoRunner(r, rec) {
+		if rec.CheckMayRun() != nil || !rs.hasNoRunner(r, rec) { // the pages say which version the release needs
 			return
 		}
+		rs.runningChannels.Store(rec.Channel, true)
+		defer rs.runningChannels.Delete(rec.Channel)
 		if _, err := r.Run(rs.Context, rec.Channel); errors.Is(err, sdk.ErrConflict) {
 			log.Info("release: the runner in this panel has ended", slog.Any("reason", err)) // such as a fix that replaces the release
 		} else if err != nil && rs.Context.Err() == nil {

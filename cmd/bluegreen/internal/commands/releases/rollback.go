@@ -98,32 +98,44 @@ func (r *rollback) execute(ctx context.Context) error {
 	if err == nil {
 		err = r.printPreview(p)
 	}
-	r.events.lastSkippedRevision = rec.Revision
-	switch {
-	case err != nil:
+	if err != nil {
 		return err
-	case p.CannotDeploy != "" && (!p.LacksCommand || !r.acceptsCommands) && r.hasRunner(ctx, rec):
-		return r.handOver(ctx, p)
-	case p.LacksCommand && (p.ShiftsFirst || rec.State.IsRollback()) && !p.Aborts && !r.isDryRun:
-		// The runner shifts the traffic as far as it can, and waits at the next deployment.
-	case p.LacksCommand:
+	}
+	r.events.lastSkippedRevision = rec.Revision
+	switch isOffered := r.acceptsCommands || p.Course != release.HandsOver; {
+	case p.Course == release.WaitsAtDeployment && !r.isDryRun: // the runner offers the deployment meanwhile
+	case p.LacksCommand && isOffered:
 		return r.offerDeployment(ctx, rec, p)
+	case p.Course == release.HandsOver:
+		return r.handOver(ctx, p)
 	case p.CannotDeploy != "":
 		return r.shiftWithoutDeployment(ctx, p)
 	case r.isDryRun:
 		return nil
 	}
-	rec, err = r.releases.Submit(ctx, r.channel, record.Rollback, r.client.Note)
-	if isInProgress := errors.Is(err, record.ErrIllegal) && rec.State.IsRollback(); err != nil && !isInProgress {
+	return r.runHere(ctx, p)
+}
+
+// begin lets the engine take the course of a preview. It returns the release with its rollback, if that is stored.
+func (r *rollback) begin(ctx context.Context, p *release.RollbackPreview) (*record.Record, error) {
+	if r.isDryRun {
+		return nil, nil
+	}
+	done, err := r.releases.Rollback(ctx, p, r.client.Note)
+	if done.AbortError != nil {
+		r.client.Out.Logf("%v\n", done.AbortError)
+	}
+	return done.Record, err
+}
+
+// runHere stores the rollback, and executes it.
+func (r *rollback) runHere(ctx context.Context, p *release.RollbackPreview) error {
+	rec, err := r.begin(ctx, p)
+	if err != nil {
 		return err
 	}
 	if p.Aborts && rec.State.RestoresSecondColor() {
 		r.printChangedSteps(ctx)
-	}
-	if rec.State.Status == record.Aborting && rec.ParsedPlan().Deploy.Controller != nil { // the controller may be down
-		if _, err := r.releases.Abort(ctx, r.channel, r.client.Note); err != nil && !errors.Is(err, record.ErrIllegal) {
-			r.client.Out.Logf("%v\n", err)
-		}
 	}
 	if err := r.runToEnd(ctx, r.store, r.releases, r.channel); !errors.Is(err, exit.ErrReleaseGivenUp) {
 		return err
@@ -174,7 +186,7 @@ func (r *rollback) confirmOldCode(ctx context.Context, rec *record.Record) error
 // shiftWithoutDeployment does the part of a rollback that needs no deployment, and returns an error
 // that says how to do the rest.
 func (r *rollback) shiftWithoutDeployment(ctx context.Context, p *release.RollbackPreview) error {
-	if err := r.abortIfPossible(ctx, p); err != nil {
+	if _, err := r.begin(ctx, p); err != nil {
 		return err
 	}
 	return r.newDeploymentError(p, fmt.Sprintf("run \"bluegreen rollback %s\" where you run apply", r.channel))
@@ -190,7 +202,7 @@ func (r *rollback) offerDeployment(ctx context.Context, rec *record.Record, p *r
 		return r.newDeploymentError(p, r.howToGive(missing))
 	}
 	if !r.acceptsCommands { // users must not wait for an answer
-		if err := r.abortIfPossible(ctx, p); err != nil {
+		if _, err := r.begin(ctx, p); err != nil {
 			return err
 		}
 	}
@@ -200,13 +212,6 @@ func (r *rollback) offerDeployment(ctx context.Context, rec *record.Record, p *r
 	}
 	r.release, r.isConditional = rec.Release(), false // this is decided, and another release may begin during the question
 	return r.execute(ctx)
-}
-
-func (r *rollback) abortIfPossible(ctx context.Context, p *release.RollbackPreview) (err error) {
-	if p.Aborts && !r.isDryRun {
-		_, err = r.releases.Abort(ctx, r.channel, r.client.Note)
-	}
-	return err
 }
 
 // newDeploymentError says why a rollback has ended before its deployment, and where the traffic is.

@@ -15,30 +15,12 @@ import (
 // followInterval is the time between two readings of a rollback that another process executes.
 const followInterval = time.Second
 
-// hasRunner reports whether another process runs the release, and does not wait for a command itself.
-func (r *rollback) hasRunner(ctx context.Context, rec *record.Record) bool {
-	if rec.State.Over() {
-		return false
-	}
-	isAlive, _ := r.releases.HasRunner(ctx, rec) // after an error, this command does what it can alone
-	return isAlive && (!rec.State.IsRollback() || !readBoard(ctx, r.store, rec).Timeline.Blocked.LacksCommand)
-}
-
-// handOver stores the rollback, and waits until the living runner has executed it. The traffic shifts without that
-// runner, which may have just died.
+// handOver stores the rollback, and waits until the living runner has executed it.
 func (r *rollback) handOver(ctx context.Context, p *release.RollbackPreview) error {
-	r.client.Out.Logf("%s: the process that runs the release deploys the old code, because this one cannot: %s\n", r.channel, p.CannotDeploy)
-	if r.isDryRun {
-		return nil
-	}
-	rec, err := r.releases.Submit(ctx, r.channel, record.Rollback, r.client.Note)
-	if isInProgress := errors.Is(err, record.ErrIllegal) && rec.State.IsRollback(); err != nil && !isInProgress {
+	r.client.Out.Logf("%s: %s\n", r.channel, p.HandOverText())
+	rec, err := r.begin(ctx, p)
+	if err != nil || r.isDryRun {
 		return err
-	}
-	if rec.State.Status == record.Aborting {
-		if _, err := r.releases.Abort(ctx, r.channel, r.client.Note); err != nil && !errors.Is(err, record.ErrIllegal) {
-			r.client.Out.Logf("%v\n", err)
-		}
 	}
 	if rec, err = r.follow(ctx, rec); err != nil {
 		return err
@@ -62,7 +44,7 @@ func (r *rollback) follow(ctx context.Context, rec *record.Record) (*record.Reco
 			r.events.logEvent(e)
 		}
 		r.events.logChange(rec.Log[len(rec.Log)-1])
-		if rec.State.Status == record.Failed || !r.hasRunner(ctx, rec) && r.isUnchanged(ctx, rec) {
+		if rec.State.Status == record.Failed || !r.releases.CanHandOver(ctx, rec) && r.isUnchanged(ctx, rec) {
 			return rec, nil
 		}
 		if !pause.For(ctx, followInterval) {
