@@ -19,7 +19,7 @@ const Env = "BLUEGREEN_BENCH"
 func InFull() bool { return os.Getenv(Env) != "" }
 
 // pagesWithTables are relative to the root of the repository.
-var pagesWithTables = []string{"docs/performance.md", "benchmarks/README.md"}
+var pagesWithTables = []string{"docs/performance.md", "docs/reference/measurements.md", "benchmarks/README.md"}
 
 var errNoTable = errors.New("the page has no such table")
 

@@ -36,7 +36,7 @@ var moments = []string{"lint", "plan", "begin", "drain", "deployed", "open", "sh
 // readEffects returns the cells of each check by moment. A test of package preflight keeps the page equal to the list.
 func readEffects(t *testing.T) map[string]map[string]string {
 	t.Helper()
-	text, err := os.ReadFile("../../internal/control/preflight/effects.md")
+	text, err := os.ReadFile("../../docs/reference/checks.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -14,7 +14,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 )
 
-// row is one combination of settings. integration/README.md has the same table.
+// row is one combination of settings. docs/reference/nacos.md has the same table.
 type row struct {
 	name   string
 	broker brokerSettings

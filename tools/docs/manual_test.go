@@ -3,6 +3,7 @@ package docs
 import (
 	"os"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -16,8 +17,9 @@ func TestManualPagesAreIndexedAndHaveIntroduction(t *testing.T) {
 		if !strings.HasPrefix(name, "docs/") {
 			continue
 		}
-		index := pages[path.Dir(name)+"/README.md"]
-		if d != index && !slices.ContainsFunc(index.links, func(l link) bool { return l.target == path.Base(name) }) {
+		folder := strings.TrimSuffix(path.Dir(name), "/reference") // the reference has no index of its own
+		index, target := pages[folder+"/README.md"], strings.TrimPrefix(name, folder+"/")
+		if d != index && !slices.ContainsFunc(index.links, func(l link) bool { return l.target == target }) {
 			t.Errorf("%s has no link to %s", index.path, name)
 		}
 		if problem := checkIntroduction(d); problem != "" {
@@ -58,6 +60,18 @@ func TestJavaPageShowsLinesOfTheExample(t *testing.T) {
 			if !strings.Contains(example, line) && !strings.HasPrefix(line, "bluegreen registry guard") {
 				t.Errorf("the example lacks the line %q", line)
 			}
+		}
+	}
+}
+
+// The table of the command is generated and English, so the emergency page repeats it in both languages.
+func TestEmergencyPageHasEachExitCode(t *testing.T) {
+	pages := readDocumentsByPath(t)
+	rowPattern := regexp.MustCompile(`(?m)^\| \d+ \|`)
+	want := rowPattern.FindAllString(pages["docs/cli.md"].text, -1)
+	for _, name := range []string{"docs/emergency.md", "docs/zh-CN/emergency.md"} {
+		if got := rowPattern.FindAllString(pages[name].text, -1); len(got) == 0 || !slices.Equal(got, want) {
+			t.Errorf("%s: got the rows %q, want %q", name, got, want)
 		}
 	}
 }

@@ -54,7 +54,7 @@ func TestPrivatePartsOfLibrariesAreUsedOnlyInTheirFolders(t *testing.T) {
 			return err
 		}
 		for _, means := range findPrivateAccess(file) {
-			t.Errorf("%s uses %s: move that code to one of %v, and list it in tools/layering/README.md", name, means, foldersWithPrivateAccess)
+			t.Errorf("%s uses %s: move that code to one of %v, and list it in docs/reference/process.md", name, means, foldersWithPrivateAccess)
 		}
 		return nil
 	})

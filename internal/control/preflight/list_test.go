@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-var update = flag.Bool("update", false, "write the list into docs/troubleshooting.md and effects.md")
+var update = flag.Bool("update", false, "write the list into docs/troubleshooting.md and docs/reference/checks.md")
 
 func TestEachRowIsComplete(t *testing.T) {
 	isUsed := map[string]bool{}
@@ -73,7 +73,7 @@ func TestPagesMatchTheList(t *testing.T) {
 		effects += " " + c.WhyNot + " |\n"
 	}
 	const start, end = "<!-- checks: written by " + updateCommand + " -->\n\n", "\n<!-- end of checks -->"
-	for path, want := range map[string]string{"../../../docs/troubleshooting.md": remedies, "effects.md": effects} {
+	for path, want := range map[string]string{"../../../docs/troubleshooting.md": remedies, "../../../docs/reference/checks.md": effects} {
 		text, err := os.ReadFile(path)
 		before, rest, hasStart := strings.Cut(string(text), start)
 		got, after, hasEnd := strings.Cut(rest, end)

@@ -18,7 +18,7 @@ func TestModesPageShowsTheTable(t *testing.T) {
 		}
 		want = append(want, fmt.Sprintf("%q", cells))
 	}
-	text, err := os.ReadFile("modes.md")
+	text, err := os.ReadFile("../../../docs/reference/response.md")
 	_, table, _ := strings.Cut(string(text), "\n| phase |")
 	table, _, _ = strings.Cut(table, "\n\n")
 	var got []string

@@ -345,6 +345,6 @@ func TestVerdictsUnderProductionConditions(t *testing.T) {
 		})
 	}
 	if *updateDocs {
-		writeTable(t, "conditions.md", table)
+		writeTable(t, table)
 	}
 }

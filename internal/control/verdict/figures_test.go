@@ -20,7 +20,7 @@ import (
 )
 
 var (
-	updateDocs      = flag.Bool("update", false, "write the tables of the simulations into conditions.md")
+	updateDocs      = flag.Bool("update", false, "write the tables of the simulations into docs/reference/measurements.md")
 	runsPerScenario = flag.Int("runs", soak.Pick(1, 200), "simulated releases for each row of a simulation")
 )
 
@@ -244,12 +244,13 @@ func TestAbortRatesOfSimulatedReleases(t *testing.T) {
 	table := "| the new code | `health`, `hold: 2m` | fixed limit | `health`, `hold: auto` | time with `auto` |\n|---|---|---|---|--:|\n" + strings.Join(rows, "")
 	t.Log("\n" + table)
 	if *updateDocs {
-		writeTable(t, "conditions.md", table)
+		writeTable(t, table)
 	}
 }
 
-func writeTable(t *testing.T, file, table string) {
+func writeTable(t *testing.T, table string) {
 	t.Helper()
+	const file = "../../../docs/reference/measurements.md"
 	begin, end := "<!-- health: BLUEGREEN_SOAK=1 go test ./internal/control/verdict -run "+t.Name()+" -timeout 2h -update -->\n", "<!-- end -->"
 	text, err := os.ReadFile(file)
 	before, rest, hasBegin := strings.Cut(string(text), begin)

@@ -1,6 +1,6 @@
 // Package private contains all access to private parts of nacos-sdk-go. If they are not as
 // expected, its functions return nil, and the first one logs a warning. Package naming builds its
-// workarounds on it; tools/layering/README.md lists them.
+// workarounds on it; docs/reference/process.md lists them.
 package private
 
 import (

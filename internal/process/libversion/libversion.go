@@ -1,6 +1,6 @@
 // Package libversion tells whether the private parts of a linked library are as this module expects. Code
 // that uses go:linkname, unsafe or unexported fields of a library asks first, and otherwise leaves the
-// library alone. tools/layering/README.md lists what is lost in that case.
+// library alone. docs/reference/process.md lists what is lost in that case.
 package libversion
 
 import (

@@ -1,5 +1,5 @@
 // Package private contains all access to private parts of dubbo-go. If they are not as expected, its functions return
-// nothing. tools/layering/README.md lists what is lost then.
+// nothing. docs/reference/process.md lists what is lost then.
 package private
 
 import (

@@ -1,6 +1,6 @@
 // Package workaround contains all access to private parts of rocketmq-client-go. If they do not have
 // the expected names and types, each function logs a warning once and changes nothing.
-// tools/layering/README.md lists what is lost then.
+// docs/reference/process.md lists what is lost then.
 package workaround
 
 import (
