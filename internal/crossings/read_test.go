@@ -93,7 +93,7 @@ func TestRead(t *testing.T) {
 		{"a broken frame", zstdFrame(batch)[:20] + "x", 0, "unexpected EOF"},
 		{"protobuf", withLengthPrefix("\x0a\x02\x08\x01"), 0, errProtobuf.Error()},
 		{"another id", strings.Replace(batch, "eee19b7ec3c1b174", "x", 1), 0, `object 1: spanId "x": want 16 hexadecimal digits`},
-		{"no JSON", "spans", 0, "object 1: invalid character 's' looking for beginning of value"},
+		{"no JSON", "spans", 0, "object 1: invalid character 's' at start of value"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			spans, err := read(t, strings.NewReader(tt.text))
