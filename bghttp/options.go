@@ -1,7 +1,7 @@
 package bghttp
 
 import (
-	"github.com/bluegreen-go/bluegreen/internal/hop"
+	"github.com/bluegreen-go/bluegreen/internal/request/hop"
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 

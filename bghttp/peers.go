@@ -12,11 +12,11 @@ import (
 
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
 
-	"github.com/bluegreen-go/bluegreen/internal/hop"
 	"github.com/bluegreen-go/bluegreen/internal/registry/directory"
 	"github.com/bluegreen-go/bluegreen/internal/registry/route"
 	"github.com/bluegreen-go/bluegreen/internal/registry/route/view"
 	"github.com/bluegreen-go/bluegreen/internal/report/outcome"
+	"github.com/bluegreen-go/bluegreen/internal/request/hop"
 	"github.com/bluegreen-go/bluegreen/internal/request/lostcolor"
 	"github.com/bluegreen-go/bluegreen/internal/rules/listdemand"
 	"github.com/bluegreen-go/bluegreen/registry"

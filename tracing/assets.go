@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/hop"
 	"github.com/bluegreen-go/bluegreen/internal/report/outcome"
+	"github.com/bluegreen-go/bluegreen/internal/request/hop"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 

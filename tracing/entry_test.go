@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/bluegreen-go/bluegreen/internal/hop"
+	"github.com/bluegreen-go/bluegreen/internal/request/hop"
 	"github.com/bluegreen-go/bluegreen/internal/rules/condition"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/tracing"

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/hop"
 	"github.com/bluegreen-go/bluegreen/internal/report/census"
 	"github.com/bluegreen-go/bluegreen/internal/request/healthcheck"
+	"github.com/bluegreen-go/bluegreen/internal/request/hop"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 

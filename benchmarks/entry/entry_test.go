@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/benchmarks"
-	"github.com/bluegreen-go/bluegreen/internal/hop"
+	"github.com/bluegreen-go/bluegreen/internal/request/hop"
 	"github.com/bluegreen-go/bluegreen/internal/test/rulestest"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/tracing"

@@ -2,18 +2,11 @@
 // [github.com/bluegreen-go/bluegreen/control] shows how to get them.
 package timeline
 
-import (
-	"github.com/bluegreen-go/bluegreen/control/internal/message"
-	"github.com/bluegreen-go/bluegreen/internal/control/status/timeline"
-)
+import "github.com/bluegreen-go/bluegreen/internal/control/status/timeline"
 
-// Timeline is the progress of a release. Its field Services says what changes.
-type Timeline struct {
-	timeline.Timeline
-
-	// Traffic says where the requests go.
-	Traffic message.Message
-}
+// Timeline is the progress of a release. Its field Services says what changes. Its field Traffic says where the
+// requests go, and has the English text in its method String.
+type Timeline = timeline.Timeline
 
 // Services has one [Service] in its field Rows for each service that the release changes.
 type Services = timeline.Services

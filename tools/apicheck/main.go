@@ -2,8 +2,8 @@
 //
 //	apicheck OLD NEW LIST
 //
-// A type may move to another package, also an internal one, if an alias keeps its old name. The usual tool,
-// apidiff, reports each such move as incompatible.
+// A type may move to another package, also an internal one, if an alias keeps its old name. An internal type
+// needs no alias, because no program can import it. The usual tool, apidiff, reports each such move as incompatible.
 package main
 
 import (
@@ -82,7 +82,7 @@ func load(dir string) map[string]*types.Package {
 			log.Fatal(err)
 		}
 		exports[p.ImportPath] = p.Export
-		if !p.DepOnly && p.Name != "main" && p.Export != "" && !strings.Contains(p.ImportPath+"/", "/internal/") {
+		if !p.DepOnly && p.Name != "main" && p.Export != "" && !isInternal(p.ImportPath) {
 			public = append(public, p.ImportPath)
 		}
 	}
@@ -131,6 +131,8 @@ func (c *comparison) run() {
 		c.compareObject(pair[0], pair[1])
 	}
 }
+
+func isInternal(importPath string) bool { return strings.Contains(importPath+"/", "/internal/") }
 
 func isType(o types.Object) bool { _, ok := o.(*types.TypeName); return ok }
 
@@ -197,6 +199,9 @@ func (c *comparison) isSame(was, is types.Type) bool {
 		}
 		if now, known := c.became[a.Obj()].(*types.Named); known {
 			return now.Obj() == b.Obj()
+		}
+		if pkg := a.Obj().Pkg(); pkg != nil && isInternal(pkg.Path()) {
+			return a.Obj().Name() == b.Obj().Name()
 		}
 		return a.Origin().String() == b.Origin().String() || !a.Obj().Exported() && !b.Obj().Exported()
 	case *types.Signature:

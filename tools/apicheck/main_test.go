@@ -37,3 +37,16 @@ func TestCompareFollowsAliasesAndFindsBreakingChanges(t *testing.T) {
 		}
 	}
 }
+
+func TestCompareLetsAnInternalTypeMove(t *testing.T) {
+	t.Setenv("GOWORK", "off")
+	old := loadModule(t, `import "m/internal/i"; func F(i.T) {}`, "type T int")
+	for name, tt := range map[string]struct{ public, internal, want string }{
+		"moved":        {"type T int; func F(T) {}", "", ""},
+		"another type": {`import "m/internal/i"; func F(i.U) {}`, "type U int", "m.F: changed from func m.F(m/internal/i.T) to func m.F(m/internal/i.U)"},
+	} {
+		if got := strings.Join(compare(old, loadModule(t, tt.public, tt.internal), parseList("m", ". F\n")), "\n"); got != tt.want {
+			t.Errorf("%s: got %q, want %q", name, got, tt.want)
+		}
+	}
+}

@@ -9,8 +9,8 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/controller/internal/cluster"
 	"github.com/bluegreen-go/bluegreen/controller/internal/v1alpha1"
-	"github.com/bluegreen-go/bluegreen/internal/hop"
 	"github.com/bluegreen-go/bluegreen/internal/registry/kubedns"
+	"github.com/bluegreen-go/bluegreen/internal/request/hop"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 

@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/control/fleet"
-	"github.com/bluegreen-go/bluegreen/internal/hop"
 	"github.com/bluegreen-go/bluegreen/internal/report/census"
 	"github.com/bluegreen-go/bluegreen/internal/report/inventory"
+	"github.com/bluegreen-go/bluegreen/internal/request/hop"
 	"github.com/bluegreen-go/bluegreen/internal/request/lostcontext"
 	"github.com/bluegreen-go/bluegreen/internal/test/leakcheck"
 	"github.com/bluegreen-go/bluegreen/sdk"

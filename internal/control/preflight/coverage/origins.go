@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/bluegreen-go/bluegreen/internal/hop"
 	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/report/census"
+	"github.com/bluegreen-go/bluegreen/internal/request/hop"
 	"github.com/bluegreen-go/bluegreen/internal/request/lostcontext"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )

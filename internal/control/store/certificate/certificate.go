@@ -9,10 +9,10 @@ import (
 	"sync"
 
 	"github.com/bluegreen-go/bluegreen/internal/control/fleet"
-	"github.com/bluegreen-go/bluegreen/internal/hop"
 	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/process/background"
 	"github.com/bluegreen-go/bluegreen/internal/request/healthcheck"
+	"github.com/bluegreen-go/bluegreen/internal/request/hop"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 

@@ -11,7 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/bluegreen-go/bluegreen/internal/control/fleet"
-	"github.com/bluegreen-go/bluegreen/internal/hop"
+	"github.com/bluegreen-go/bluegreen/internal/request/hop"
 	"github.com/bluegreen-go/bluegreen/internal/test/property"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
