@@ -62,10 +62,9 @@ func TestServerAtPortZeroRegistersItsActualPort(t *testing.T) {
 }
 
 func TestOtherHostsGetNoDecisions(t *testing.T) {
-	outside := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	outside := httptest.NewTestServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		_, _ = fmt.Fprintf(w, "%q", slices.Concat(r.Header.Values(tracing.Key), r.Header.Values("baggage")))
 	}))
-	defer outside.Close()
 	app := startApp(t, devstack.RunT(t).Addr(), "gateway")
 	client := &http.Client{Transport: bghttp.Transport(app, outside.Client().Transport, "stock")}
 	ctx, _ := app.Tracer().Receive(t.Context(), "#7~checkout:b:1", true)

@@ -19,14 +19,13 @@ func TestEventStreamIsInFlight(t *testing.T) {
 	tracer := newTracer(t, "order", sdk.Blue, checkout)
 	inFlight := func() int64 { return int64(tracer.Client().Activity().Counter("checkout").InFlight(sdk.Blue)) }
 	end := make(chan struct{})
-	srv := httptest.NewServer(tracer.Middleware()(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+	srv := httptest.NewTestServer(t, tracer.Middleware()(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "text/event-stream")
 		_, _ = io.WriteString(w, "data: 1\n\n")
 		_ = http.NewResponseController(w).Flush()
 		<-end
 	})))
-	defer srv.Close()
-	res, err := srv.Client().Get(srv.URL)
+	res, err := srv.Client().Get("http://example.com/")
 	if err != nil {
 		t.Fatal(err)
 	}

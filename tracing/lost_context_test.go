@@ -54,14 +54,14 @@ func TestCallsWithoutARequestAreNamed(t *testing.T) {
 		for range 10 {
 			tracer.StartCall(t.Context(), "before the first request", nil)
 		}
-		server := httptest.NewServer(tracer.Middleware()(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		server := httptest.NewTestServer(t, tracer.Middleware()(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 			own, _ := tracer.Start(t.Context(), nil)
 			tracer.StartCall(own, "own work", nil)
 			tracer.StartCall(tracing.Detach(r.Context()), "detached", nil)
 			tracer.StartCall(&ginContext{t.Context(), r}, "gin", nil)
 			tracer.StartCall(t.Context(), "lost", nil)
 		})))
-		getRepeatedly(t, server.Client(), server.URL, 10)
+		getRepeatedly(t, server.Client(), "http://example.com/", 10)
 		server.Close()
 		if got, want := lostTargets(tracer), `[["lost"]]`; got != want {
 			t.Errorf("%s: got %s, want %s", ch.State, got, want)

@@ -70,19 +70,17 @@ func TestMiddlewareKeepsInterfaces(t *testing.T) {
 			w.(http.Flusher).Flush()
 			_, _ = io.Copy(w, strings.NewReader("hello"))
 		}))
-		srv := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		srv := httptest.NewTestServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			outside = kinds(w)
 			inner.ServeHTTP(w, r)
 		}))
 		srv.EnableHTTP2 = http2
-		srv.StartTLS()
-		res, err := srv.Client().Get(srv.URL)
+		res, err := srv.Client().Get("https://example.com/")
 		if err != nil {
 			t.Fatal(err)
 		}
 		body, err := io.ReadAll(res.Body)
 		res.Body.Close()
-		srv.Close()
 		if err != nil || string(body) != "hello" || res.ProtoMajor == 2 != http2 {
 			t.Errorf("%s: %q, %v", res.Proto, body, err)
 		}

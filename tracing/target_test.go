@@ -48,10 +48,9 @@ func TestRequestsOfCallersWithoutTheSDK(t *testing.T) {
 func TestTransportSetsTargetHeader(t *testing.T) {
 	gateway := newTracer(t, "gateway", sdk.Neutral, activeChannel("order", 100, "order"))
 	order := newTracer(t, "order", sdk.Blue, activeChannel("order", 100, "order"))
-	server := httptest.NewServer(order.Middleware(tracing.WithTrust())(http.NotFoundHandler()))
-	defer server.Close()
+	server := httptest.NewTestServer(t, order.Middleware(tracing.WithTrust())(http.NotFoundHandler()))
 	ctx, _ := gateway.Start(t.Context(), nil)
-	r, err := http.NewRequestWithContext(ctx, http.MethodGet, server.URL, http.NoBody)
+	r, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://example.com/", http.NoBody)
 	if err != nil {
 		t.Fatal(err)
 	}

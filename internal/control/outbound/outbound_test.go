@@ -35,9 +35,8 @@ func TestOnlyTheReceiversAnswerIsASuccess(t *testing.T) {
 			mux := http.NewServeMux()
 			mux.Handle(path, tt.handler)
 			mux.Handle("/", page("ok"))
-			server := httptest.NewServer(mux)
-			defer server.Close()
-			address := "http://ann:SECRET-password@" + server.Listener.Addr().String() + path + "?token=SECRET&key=SECRET%2Fkey"
+			server := httptest.NewTestServer(t, mux)
+			address := "http://ann:SECRET-password@example.com" + path + "?token=SECRET&key=SECRET%2Fkey"
 			req, err := http.NewRequestWithContext(t.Context(), http.MethodPost, address, strings.NewReader("{}"))
 			if err != nil {
 				t.Fatal(err)
