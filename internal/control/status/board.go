@@ -71,12 +71,12 @@ type Watcher struct {
 	store   *store.Store
 	runner  *release.Runner
 	channel string
-	monitor verdict.Monitor
+	monitor *verdict.Monitor // a pointer, because the public alias of Watcher must stay comparable
 }
 
 // NewWatcher returns a watcher for a channel.
 func NewWatcher(s *store.Store, channel string) *Watcher {
-	return &Watcher{store: s, runner: release.NewRunner(s), channel: channel}
+	return &Watcher{store: s, runner: release.NewRunner(s), channel: channel, monitor: new(verdict.Monitor)}
 }
 
 // Look returns the current state of the channel.
