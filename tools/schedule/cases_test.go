@@ -48,7 +48,7 @@ func readTestCases(t *testing.T, files fs.FS) (cases []testCase) {
 	t.Helper()
 	s, tests := source{}, []declaration{}
 	must(t, fs.WalkDir(files, ".", func(name string, entry fs.DirEntry, err error) error {
-		if err == nil && slices.Contains([]string{".git", "bin", "testdata"}, entry.Name()) {
+		if err == nil && entry.IsDir() && slices.Contains([]string{".git", "bin", "testdata"}, entry.Name()) {
 			return fs.SkipDir
 		}
 		if err != nil || !strings.HasSuffix(name, ".go") {
