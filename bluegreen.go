@@ -39,9 +39,7 @@ import (
 
 	"go.opentelemetry.io/otel/metric"
 
-	"github.com/bluegreen-go/bluegreen/internal/process/fatal"
 	"github.com/bluegreen-go/bluegreen/internal/process/meters"
-	"github.com/bluegreen-go/bluegreen/internal/process/mode"
 	"github.com/bluegreen-go/bluegreen/internal/report/selfreport"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
@@ -84,17 +82,17 @@ func Start(service string, opts ...Option) (*App, error) {
 	if err := a.createClient(c); err != nil {
 		return nil, err
 	}
-	mode.Set(a.client, c.mode)
+	a.client.Process().Mode = c.mode
 	var cancel context.CancelFunc
-	a.ctx, cancel = context.WithCancel(fatal.Context(a.client))
+	a.ctx, cancel = context.WithCancel(a.client.Process().Failure())
 	a.client.OnShutdown(sdk.StopJobs, "start", func(context.Context) error {
 		cancel()
 		a.measuring.Wait()
 		return nil
 	})
 	a.tracer = tracing.New(a.client)
-	a.client.OnShutdown(sdk.StopClients, "metrics", meters.Of(a.client).Stop)
-	meters.Of(a.client).Add(func(m metric.Meter) (metric.Registration, error) {
+	a.client.OnShutdown(sdk.StopClients, "metrics", meters.Of(a.client.Process()).Stop)
+	meters.Of(a.client.Process()).Add(func(m metric.Meter) (metric.Registration, error) {
 		return tracing.RegisterMetrics(m, a.client, a.tracer.Counters())
 	})
 	for _, s := range selfreport.Sections() {
@@ -157,7 +155,7 @@ func (a *App) Go(ctx context.Context, name string, f func(context.Context)) {
 
 // Metrics exports all metrics of the process with a meter until the process stops. This includes
 // consumers and jobs that are created later.
-func (a *App) Metrics(meter metric.Meter) error { return meters.Of(a.client).Use(meter) }
+func (a *App) Metrics(meter metric.Meter) error { return meters.Of(a.client.Process()).Use(meter) }
 
 // OnNacos calls f in its own goroutine as soon as the configuration of the process's Nacos is known.
 // If f returns an error, the process logs it and stops.
@@ -165,7 +163,7 @@ func (a *App) Metrics(meter metric.Meter) error { return meters.Of(a.client).Use
 // OnNacos is for code that opens its own connection to Nacos. Jobs do not need it: see cron.Add and
 // cron.AddShards. A local App has no Nacos, so it logs that and never calls f.
 func (a *App) OnNacos(f func(nacos.Config) error) {
-	if mode.Of(a.client).IsLocal {
+	if a.client.Process().Mode.IsLocal {
 		a.client.Logger().Info("bluegreen: a local App has no Nacos, so it skips a function of OnNacos")
 		return
 	}
@@ -176,7 +174,7 @@ func (a *App) OnNacos(f func(nacos.Config) error) {
 			return
 		}
 		if err := f(a.nacosConn.config); err != nil && a.ctx.Err() == nil {
-			fatal.End(a.client, err)
+			a.client.Process().Fail(err)
 		}
 	}()
 }

@@ -19,8 +19,8 @@ func (a *App) startCensus(intended []string) {
 	if libraries, ok := inventory.FindLibraries(build); ok {
 		a.client.AddPart(inventory.LibrariesSection, sdk.SectionFunc(func() any { return libraries }))
 	}
-	lostcontext.Of(a.client).Plain.RecognizeGRPC(func(ctx context.Context) bool { return grpc.ServerTransportStreamFromContext(ctx) != nil })
-	id, recorder := a.client.Identity(), census.Of(a.client)
+	lostcontext.Of(a.client.Process()).Plain.RecognizeGRPC(func(ctx context.Context) bool { return grpc.ServerTransportStreamFromContext(ctx) != nil })
+	id, recorder := a.client.Identity(), census.Of(a.client.Process())
 	isMeasuring := id.Color != sdk.Neutral || id.Lane != ""
 	recorder.Enable(isMeasuring, a.client.Recheck)
 	for _, item := range intended {

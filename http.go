@@ -5,7 +5,6 @@ import (
 	"net/http"
 
 	"github.com/bluegreen-go/bluegreen/internal/process/stopphase"
-	"github.com/bluegreen-go/bluegreen/internal/rules/listdemand"
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
@@ -24,7 +23,7 @@ func (a *App) ListenAndServe(server *http.Server, opts ...tracing.MiddlewareOpti
 	if handler == nil {
 		handler = http.DefaultServeMux
 	}
-	listdemand.Of(a.client).Raise()
+	a.client.Process().ListDemand.Raise()
 	server.Handler = a.tracer.Middleware(opts...)(handler)
 	a.client.OnShutdown(stopphase.Entries, "http "+server.Addr, server.Shutdown)
 	return a.Serve(func() error {

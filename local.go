@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"github.com/bluegreen-go/bluegreen/internal/input/value"
-	"github.com/bluegreen-go/bluegreen/internal/process/mode"
+	"github.com/bluegreen-go/bluegreen/internal/process"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 )
@@ -56,7 +56,7 @@ func (c *config) signOfDeployment() string {
 }
 
 // finishLocalStart waits for the rules of a local App, so that it is ready when Start returns.
-func (a *App) finishLocalStart(m mode.Mode) {
+func (a *App) finishLocalStart(m process.Mode) {
 	if !m.IgnoresEnvironment {
 		a.client.Logger().Warn("bluegreen: " + EnvLocal + " is set, so this process takes no part in releases, and runs every job itself")
 	}

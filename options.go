@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/input/value"
+	"github.com/bluegreen-go/bluegreen/internal/process"
 	"github.com/bluegreen-go/bluegreen/internal/process/attach"
-	"github.com/bluegreen-go/bluegreen/internal/process/mode"
 	"github.com/bluegreen-go/bluegreen/internal/report/census"
 	"github.com/bluegreen-go/bluegreen/internal/request/healthcheck"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -37,7 +37,7 @@ type config struct {
 	skipAdapters  bool
 	intended      []string // the items of census.Env
 	probeAddress  string   // "": no server for probes
-	mode          mode.Mode
+	mode          process.Mode
 }
 
 // WithNacos sets the Nacos that contains the rules. Start uses it before the one in dubbo-go's

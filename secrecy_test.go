@@ -76,7 +76,7 @@ func startWatched(t *testing.T, id sdk.Identity, green sdk.Stage) *watchedProces
 		t.Fatal(err)
 	}
 	p.Tracer = tracing.New(client)
-	recorder := census.Of(client)
+	recorder := census.Of(client.Process())
 	recorder.Enable(true, client.Recheck)
 	client.AddPart(census.Section, sdk.SectionFunc(recorder.Section))
 	return p

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/devstack"
-	"github.com/bluegreen-go/bluegreen/internal/process/fatal"
 	"github.com/bluegreen-go/bluegreen/internal/report/environments"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -40,7 +39,7 @@ func TestProcessWithoutARegistryBecomesReadyAndKeepsItsJobsClosed(t *testing.T) 
 	if got := a.client.Rules().Origin(); got != sdk.NotLoaded {
 		t.Errorf("got rules of the origin %v, with which jobs and consumers would start", got)
 	}
-	fatal.End(a.client, cause)
+	a.client.Process().Fail(cause)
 	if err := <-ended; !errors.Is(err, cause) {
 		t.Errorf("Serve returns %v, want %v", err, cause)
 	}

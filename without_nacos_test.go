@@ -11,7 +11,6 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/bggrpc"
 	"github.com/bluegreen-go/bluegreen/bghttp"
-	"github.com/bluegreen-go/bluegreen/internal/process/readiness"
 	"github.com/bluegreen-go/bluegreen/sdk/health"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 	"github.com/bluegreen-go/bluegreen/tracing"
@@ -54,7 +53,7 @@ func TestClientsOfAProcessWithoutNacos(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			a, isWarm := newUndecidedApp(t), false
 			a.tracer = tracing.New(a.client)
-			checks := readiness.Of(a.client)
+			checks := a.client.Process().Readiness
 			checks.AfterWarmUp(func() { isWarm = true })
 			call := c.open(t, a)
 			checks.WaiveRules()

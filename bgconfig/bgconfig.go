@@ -18,7 +18,6 @@ import (
 	"fmt"
 
 	"github.com/bluegreen-go/bluegreen/internal/input/value"
-	"github.com/bluegreen-go/bluegreen/internal/process/mode"
 	"github.com/bluegreen-go/bluegreen/internal/report/appconfig"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
@@ -45,7 +44,7 @@ func Open(app App, group, dataID string) (*Document, error) {
 	if dataID == "" || appconfig.IsEncrypted(dataID) {
 		return nil, fmt.Errorf("bgconfig: invalid data ID %q: want the name of a document that is not encrypted", dataID)
 	}
-	if mode.Of(app.Client()).IsLocal {
+	if app.Client().Process().Mode.IsLocal {
 		return nil, fmt.Errorf("bgconfig: document %s: a local App has no Nacos; read the configuration from a file, or run with a Nacos such as that of bluegreen dev", dataID)
 	}
 	p := processOf(app.Client())

@@ -35,13 +35,11 @@ type process struct {
 	connections map[string]*nacos.Nacos // by group
 }
 
-type processKey struct{}
-
 func processOf(client *sdk.Client) *process {
-	p := client.Shared(processKey{}, func() any { return &process{client: client, connections: map[string]*nacos.Nacos{}} }).(*process)
+	p := client.Process().Config.Get(func() *process { return &process{client: client, connections: map[string]*nacos.Nacos{}} })
 	p.startOnce.Do(func() {
 		p.ctx, p.cancel = context.WithCancel(context.Background())
-		p.lastGood = client.Shared(kept.SharedKey{}, nil).(*kept.Documents)
+		p.lastGood = client.Process().SavedDocuments
 		p.pins = newPinTracker(p)
 		p.followers.Go(func() { p.pins.run(p.ctx) })
 		client.OnShutdown(sdk.StopClients, "configuration", p.stop)

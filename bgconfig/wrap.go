@@ -12,7 +12,6 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/input/value"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/attempt"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
-	"github.com/bluegreen-go/bluegreen/internal/process/mode"
 	"github.com/bluegreen-go/bluegreen/internal/report/appconfig"
 )
 
@@ -44,7 +43,7 @@ func WithReload(check func(group, dataID, content string) error) Option {
 // The listener of a document gets one call at a time. Encrypted documents, and all documents after
 // the first 64, are read as without Wrap. For a local App, Wrap returns client.
 func Wrap(app App, client config_client.IConfigClient, opts ...Option) config_client.IConfigClient {
-	if mode.Of(app.Client()).IsLocal {
+	if app.Client().Process().Mode.IsLocal {
 		return client
 	}
 	c := &wrappedClient{IConfigClient: client, process: processOf(app.Client()), namespace: namespaceOf(client), documents: map[appconfig.Name]*Document{}}

@@ -12,7 +12,6 @@ import (
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/resolver"
 
-	"github.com/bluegreen-go/bluegreen/internal/process/readiness"
 	"github.com/bluegreen-go/bluegreen/internal/registry/route"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/tracing"
@@ -125,7 +124,7 @@ func (p *process) beginCall(ctx context.Context, target, method string) *call {
 	}
 	isRouted := strings.HasPrefix(target, scheme+":")
 	if isRouted && p.client.Rules().Origin() == sdk.NotLoaded {
-		readiness.Of(p.client).EndWarmUp() // the call waits for the address of Nacos
+		p.client.Process().Readiness.EndWarmUp() // the call waits for the address of Nacos
 	}
 	p.tracer.Wait(ctx)
 	ctx, trail := p.trailOf(ctx, method)

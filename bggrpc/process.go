@@ -54,22 +54,20 @@ type process struct {
 	calledInterfaces   map[string]bool
 }
 
-type processKey struct{}
-
 // processOf returns the shared data of a process, and creates them at the first call.
 func processOf(app App) *process {
 	client := app.Tracer().Client()
-	recorder := census.Of(client)
-	checks, _ := healthcheck.Of(client) // bluegreen.Start has returned the error
-	p := client.Shared(processKey{}, func() any {
+	recorder := census.Of(client.Process())
+	checks, _ := healthcheck.Of(client.Process()) // bluegreen.Start has returned the error
+	p := client.Process().GRPC.Get(func() *process {
 		return &process{
 			app: app, tracer: app.Tracer(), client: client, census: recorder, stop: newServerStop(), healthChecks: checks,
 			subscriptions: map[directory.Location]*recordSubscription{}, resolvers: map[*nacosResolver]bool{},
 			providedInterfaces: map[string][]string{}, calledInterfaces: map[string]bool{},
 		}
-	}).(*process)
+	})
 	p.registerWithClientOnce.Do(func() {
-		lostcontext.Of(client).AddServer(lostcontext.Server{HasRequest: isIncomingCall, Decisions: p.decisionsOfIncomingCall})
+		lostcontext.Of(client.Process()).AddServer(lostcontext.Server{HasRequest: isIncomingCall, Decisions: p.decisionsOfIncomingCall})
 		p.stop.addHooks(client)
 		client.AddPart("rpc", p) // control reads the client timeout of every RPC framework under this name
 		client.AddPart(inventory.Section, sdk.SectionFunc(inventory.Part(p.inventory)))

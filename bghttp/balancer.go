@@ -6,7 +6,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/process/mode"
 	"github.com/bluegreen-go/bluegreen/internal/process/stopphase"
 	"github.com/bluegreen-go/bluegreen/internal/wait/pause"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -36,7 +35,7 @@ func followBalancer(client *sdk.Client) *membership {
 	})
 	client.OnShutdown(stopphase.Deregister, "load balancer", func(ctx context.Context) error {
 		stop()
-		if os.Getenv("KUBERNETES_SERVICE_HOST") != "" && !mode.Of(client).IsLocal {
+		if os.Getenv("KUBERNETES_SERVICE_HOST") != "" && !client.Process().Mode.IsLocal {
 			pause.For(ctx, balancerDelay)
 		}
 		return nil

@@ -18,7 +18,6 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/report/outcome"
 	"github.com/bluegreen-go/bluegreen/internal/request/hop"
 	"github.com/bluegreen-go/bluegreen/internal/request/lostcolor"
-	"github.com/bluegreen-go/bluegreen/internal/rules/listdemand"
 	"github.com/bluegreen-go/bluegreen/registry"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/tracing"
@@ -66,12 +65,12 @@ func newPeers(client *sdk.Client, server *http.Server, l net.Listener, opts []tr
 	if p.Link, err = hop.NewLink(server); err != nil {
 		return nil, fmt.Errorf("bghttp: failed to prepare TLS between the colours: %w", err)
 	}
-	p.Peers, p.lost = p.ofOtherColor, lostcolor.Of(client)
+	p.Peers, p.lost = p.ofOtherColor, client.Process().LostColors
 	client.OnShutdown(sdk.StopClients, "connections to the other colour", func(context.Context) error { p.Link.Reset(); return nil })
 	if p.IsEntry {
 		p.Balanced, p.StreamGracePeriod = followBalancer(client).context, streamGracePeriod
-		outcome.RecorderOf(client).IsEntry.Store(true)
-		listdemand.Of(client).Raise()
+		client.Process().Outcomes.IsEntry.Store(true)
+		client.Process().ListDemand.Raise()
 		client.AddPart(hop.EntrySection, entryPart{p, l.Addr().(*net.TCPAddr).Port})
 	}
 	return p, nil

@@ -7,7 +7,6 @@ import (
 	"net/http"
 	"slices"
 
-	"github.com/bluegreen-go/bluegreen/internal/process/mode"
 	"github.com/bluegreen-go/bluegreen/internal/process/stopphase"
 	"github.com/bluegreen-go/bluegreen/internal/registry/directory"
 	"github.com/bluegreen-go/bluegreen/internal/system/network"
@@ -63,7 +62,7 @@ func ListenAndServeAs(app App, server *http.Server, record registry.Record, opts
 	}
 	server.Handler = app.Tracer().Middleware(opts...)(server.Handler)
 	client.OnShutdown(phase, "http "+l.Addr().String(), server.Shutdown)
-	if !mode.Of(client).IsLocal {
+	if !client.Process().Mode.IsLocal {
 		register(app, server, l.Addr().String(), record, peers)
 	}
 	return app.Serve(func() (err error) {

@@ -10,8 +10,6 @@ import (
 
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
 
-	"github.com/bluegreen-go/bluegreen/internal/process/mode"
-	"github.com/bluegreen-go/bluegreen/internal/process/readiness"
 	"github.com/bluegreen-go/bluegreen/internal/registry/directory"
 	"github.com/bluegreen-go/bluegreen/registry/pick"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -48,7 +46,7 @@ func Transport(app App, base http.RoundTripper, services ...string) http.RoundTr
 	if len(services) == 0 {
 		return t
 	}
-	if mode.Of(t.client).IsLocal {
+	if t.client.Process().Mode.IsLocal {
 		for _, name := range t.serviceNames {
 			t.transportByService[name] = t.byDNSName
 		}
@@ -122,7 +120,7 @@ func (t *transport) SelectsInstance(host string) bool { return slices.Contains(t
 
 func (t *transport) awaitReady(ctx context.Context) error {
 	if t.client.Rules().Origin() == sdk.NotLoaded {
-		readiness.Of(t.client).EndWarmUp()
+		t.client.Process().Readiness.EndWarmUp()
 	}
 	select {
 	case <-t.ready:

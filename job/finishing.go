@@ -38,10 +38,8 @@ type comparison struct {
 	isDone, isEqual bool
 }
 
-type runDeadlineKey struct{}
-
 func runDeadlineOf(client *sdk.Client) *runDeadline {
-	d := client.Shared(runDeadlineKey{}, func() any { return &runDeadline{client: client} }).(*runDeadline)
+	d := client.Process().JobDeadline.Get(func() *runDeadline { return &runDeadline{client: client} })
 	d.watchOnce.Do(func() { client.Subscribe(func(*sdk.Rules) { d.update() }) })
 	return d
 }

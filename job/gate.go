@@ -86,7 +86,7 @@ func newGate(tracer *tracing.Tracer, name string, laned bool) *Gate {
 	client := tracer.Client()
 	return &Gate{
 		name: name, tracer: tracer, client: client, identity: client.Identity(), opensInLanes: laned,
-		deadline: runDeadlineOf(client), processRuns: stopphase.RunsOf(client), history: &gateHistory{knownSince: time.Now()},
+		deadline: runDeadlineOf(client), processRuns: client.Process().JobRuns, history: &gateHistory{knownSince: time.Now()},
 	}
 }
 

@@ -16,13 +16,6 @@ type broadcastCalls struct {
 	started, running atomic.Int64
 }
 
-// broadcastKey is a base group.
-type broadcastKey string
-
-func broadcastCallsOf(client *sdk.Client, group string) *broadcastCalls {
-	return client.Shared(broadcastKey(group), func() any { return new(broadcastCalls) }).(*broadcastCalls)
-}
-
 // isColorDrained reports whether the rules give the process no messages, and do not prepare it for requests.
 func isColorDrained(rules *sdk.Rules, self sdk.Caller) bool {
 	ch := processActiveChannel(rules, self)

@@ -43,7 +43,7 @@ func NewCalls(client *sdk.Client, group string, judge Judge) *Calls {
 
 // progressOf returns the meter of the client's queues, and adds it to the reports.
 func progressOf(client *sdk.Client) *progress.Meter {
-	return progress.Of(client, func(section func() any) { client.AddPart(progress.Section, sdk.SectionFunc(section)) })
+	return progress.Of(client.Process(), func(section func() any) { client.AddPart(progress.Section, sdk.SectionFunc(section)) })
 }
 
 // Owns reports whether the group owns a message, as [Judge] does, and counts the result. While

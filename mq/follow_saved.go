@@ -6,7 +6,7 @@ import (
 )
 
 func (f *Follower) savedDocuments() *kept.Documents {
-	return f.client.Shared(kept.SharedKey{}, nil).(*kept.Documents)
+	return f.client.Process().SavedDocuments
 }
 
 // restoreSavedHistory adopts the history from before the start of the process, if the first document that it

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/report/inventory"
-	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 // deadLetterCount counts the dead letters of one subscriber in its last release.
@@ -34,13 +33,6 @@ func (n *deadLetterCount) add(release string) int64 {
 	}
 	n.messages++
 	return n.messages
-}
-
-// deadLetterKey is a base group.
-type deadLetterKey string
-
-func deadLettersOf(client *sdk.Client, baseGroup string) *deadLetterCount {
-	return client.Shared(deadLetterKey(baseGroup), func() any { return new(deadLetterCount) }).(*deadLetterCount)
 }
 
 // CountDeadLetter records that a message has failed for the last time, so that the release can name it.

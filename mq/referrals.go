@@ -17,13 +17,6 @@ type referralCount struct {
 	referrals inventory.Referrals
 }
 
-// referralKey is a base group.
-type referralKey string
-
-func referralsOf(client *sdk.Client, baseGroup string) *referralCount {
-	return client.Shared(referralKey(baseGroup), func() any { return new(referralCount) }).(*referralCount)
-}
-
 // CountReferral records that this process has handled a delivery at its first attempt, after the new code had failed
 // it repeatedly. The release then asks an operator before it drains the old code.
 func (c *Calls) CountReferral(d Delivery) {

@@ -9,7 +9,6 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/v2/vo"
 
 	"github.com/bluegreen-go/bluegreen/internal/nacos/refusal"
-	"github.com/bluegreen-go/bluegreen/internal/process/fatal"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -18,7 +17,7 @@ var errWrongPassword = refusal.FromLogin(403, "wrong password")
 // wantEnd checks why the SDK has ended the process; nil means that it has not.
 func (b *testProcess) wantEnd(want error) {
 	b.t.Helper()
-	if got := context.Cause(fatal.Context(b.client)); !errors.Is(got, want) {
+	if got := context.Cause(b.client.Process().Failure()); !errors.Is(got, want) {
 		b.t.Errorf("got the end %v, want %v", got, want)
 	}
 }

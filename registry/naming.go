@@ -88,7 +88,7 @@ func Decorate(inner naming_client.INamingClient, client *sdk.Client, opts ...Opt
 		INamingClient: inner, client: client, id: client.Identity(), cfg: newConfig(opts), log: client.Logger(), presenceHost: presenceHostOf(client),
 		subs: subscriptions{wake: wake.NewSignal()}, records: map[recordKey]*record{}, wake: wake.NewSignal(), cancel: cancel, done: make(chan struct{}), stopped: make(chan struct{}),
 	}
-	n.admission = readiness.Of(client).NewAdmission()
+	n.admission = client.Process().Readiness.NewAdmission()
 	n.mu.Lock() // until pulse is set
 	n.connectionTimer = time.AfterFunc(connectionCheckInterval, n.checkConnection)
 	n.mu.Unlock()
@@ -99,8 +99,8 @@ func Decorate(inner naming_client.INamingClient, client *sdk.Client, opts ...Opt
 	n.startSavingLists(ctx)
 	n.unsubscribe = client.Subscribe(func(*sdk.Rules) { n.wake.Notify(); n.saver.changed.Notify() })
 	client.AddPart("registry", sdk.PartFunc(func(ch *sdk.Channel) []string { return append(n.blockers(ch), n.subs.pendingBlockers()...) }))
-	readiness.Of(client).Add(n.checkReadiness)
-	readiness.Of(client).AddForStart(n.checkFirstLists)
+	client.Process().Readiness.Add(n.checkReadiness)
+	client.Process().Readiness.AddForStart(n.checkFirstLists)
 	client.OnShutdown(stopphase.Deregister, "registry", n.Shutdown)
 	return n
 }

@@ -34,10 +34,8 @@ type presenceHost struct {
 	ip                   string           // on which the server listens; "": all
 }
 
-type presenceHostKey struct{}
-
 func presenceHostOf(client *sdk.Client) *presenceHost {
-	h := client.Shared(presenceHostKey{}, func() any { return &presenceHost{client: client, watcher: presence.NewWatcher()} }).(*presenceHost)
+	h := client.Process().Presence.Get(func() *presenceHost { return &presenceHost{client: client, watcher: presence.NewWatcher()} })
 	h.hookOnce.Do(func() { client.OnShutdown(sdk.StopClients, "presence", h.close) })
 	return h
 }

@@ -10,8 +10,6 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/refusal"
-	"github.com/bluegreen-go/bluegreen/internal/process/fatal"
-	"github.com/bluegreen-go/bluegreen/internal/process/readiness"
 	"github.com/bluegreen-go/bluegreen/internal/report/wiretext"
 )
 
@@ -84,7 +82,7 @@ func (n *Naming) recordAdmission(r *record, err error) {
 	switch {
 	case err == nil:
 		n.admission.Accept()
-		readiness.Of(n.client).MarkRegistered()
+		n.client.Process().Readiness.MarkRegistered()
 	case refusal.ClassOf(err) != refusal.Final:
 		n.admission.Postpone()
 	default:
@@ -93,7 +91,7 @@ func (n *Naming) recordAdmission(r *record, err error) {
 		isDeferred := r.isRegistrationPending
 		n.mu.Unlock()
 		if n.admission.Refuse(err) >= refusal.LoginGracePeriod && isDeferred {
-			fatal.End(n.client, err)
+			n.client.Process().Fail(err)
 		}
 	}
 }

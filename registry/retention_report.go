@@ -20,7 +20,7 @@ type reachedColors struct {
 	avoided []string // their calls fail, so they get only probes
 }
 
-func (n *Naming) lostColors() *lostcolor.Breaker { return lostcolor.Of(n.client) }
+func (n *Naming) lostColors() *lostcolor.Breaker { return n.client.Process().LostColors }
 
 // isFailing reports whether nearly all calls of the process to a colour fail.
 func (n *Naming) isFailing(c serviceColor) bool {

@@ -19,7 +19,6 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/v2/vo"
 
 	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
-	"github.com/bluegreen-go/bluegreen/internal/rules/kept"
 	"github.com/bluegreen-go/bluegreen/internal/system/atomicfile"
 	"github.com/bluegreen-go/bluegreen/internal/wait/pause"
 	"github.com/bluegreen-go/bluegreen/internal/wait/wake"
@@ -95,7 +94,7 @@ type writtenList struct {
 
 // startSavingLists saves the lists of all subscriptions until ctx ends.
 func (n *Naming) startSavingLists(ctx context.Context) {
-	path := n.client.Shared(kept.SharedKey{}, nil).(*kept.Documents).LastGoodPath
+	path := n.client.Process().SavedDocuments.LastGoodPath
 	if path == "" {
 		return
 	}

@@ -7,7 +7,6 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/v2/vo"
 
 	"github.com/bluegreen-go/bluegreen/internal/nacos/refusal"
-	"github.com/bluegreen-go/bluegreen/internal/process/readiness"
 	"github.com/bluegreen-go/bluegreen/internal/report/wiretext"
 	"github.com/bluegreen-go/bluegreen/internal/wait/backoff"
 )
@@ -26,7 +25,7 @@ func (n *Naming) deferSubscription(param *vo.SubscribeParam, sub *subscriber, er
 	sub.blocksReadiness.Store(lacksList && refusal.IsRepeatable(err) && !n.mayBeEnabled())
 	sub.beganWithoutList = lacksList && !refusal.IsRepeatable(err)
 	if sub.saved != nil { // the last run had no instance of a service without a saved list, and has worked without it
-		readiness.Of(n.client).EndStart()
+		n.client.Process().Readiness.EndStart()
 	}
 	n.subs.add(param, sub)
 	sub.listChanged.Notify()

@@ -16,8 +16,6 @@ import (
 	"dubbo.apache.org/dubbo-go/v3/registry/protocol"
 
 	"github.com/bluegreen-go/bluegreen/internal/process/attach"
-	"github.com/bluegreen-go/bluegreen/internal/process/fatal"
-	"github.com/bluegreen-go/bluegreen/internal/process/mode"
 	"github.com/bluegreen-go/bluegreen/rpc/internal/settings"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 	"github.com/bluegreen-go/bluegreen/tracing"
@@ -43,7 +41,7 @@ func init() { attach.Register("dubbo-go", attachToHost) }
 // own configuration, at the moment when dubbo-go is about to connect to them.
 func attachToHost(host appHost) error {
 	in, err := newInstalled(host.Tracer(), config{})
-	if client := host.Tracer().Client(); errors.Is(err, ErrInstalled) && mode.Of(client).HasOwnSource {
+	if client := host.Tracer().Client(); errors.Is(err, ErrInstalled) && client.Process().Mode.HasOwnSource {
 		client.Logger().Info("bluegreen: another App of this process has dubbo-go, so its calls do not follow the rules of this one")
 		return nil
 	}
@@ -88,7 +86,7 @@ var (
 // Refer implements dubbo-go's protocol.
 func (f *registryInterceptor) Refer(url *common.URL) base.Invoker {
 	if err := f.interceptRegistry(url, f.search.addReference); err != nil {
-		fatal.End(f.adapter.tracer.Client(), err)
+		f.adapter.tracer.Client().Process().Fail(err)
 		return failingInvoker{base.NewBaseInvoker(url), err}
 	}
 	invoker := f.Protocol.Refer(url)
@@ -116,7 +114,7 @@ func (f *registryInterceptor) Export(invoker base.Invoker) base.Exporter {
 	f.noticeServer()
 	f.adapter.bypass.recordExport(invoker.GetURL())
 	if err := f.interceptRegistry(invoker.GetURL(), f.search.addService); err != nil {
-		fatal.End(f.adapter.tracer.Client(), err)
+		f.adapter.tracer.Client().Process().Fail(err)
 		return nil
 	}
 	exporter := f.Protocol.Export(invoker)

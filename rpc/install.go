@@ -24,7 +24,6 @@ import (
 	"dubbo.apache.org/dubbo-go/v3/protocol/protocolwrapper"
 	_ "dubbo.apache.org/dubbo-go/v3/proxy/proxy_factory" // programs that import rpc may rely on its default factory
 
-	"github.com/bluegreen-go/bluegreen/internal/process/mode"
 	"github.com/bluegreen-go/bluegreen/internal/process/stopphase"
 	"github.com/bluegreen-go/bluegreen/internal/report/inventory"
 	"github.com/bluegreen-go/bluegreen/internal/report/wiretext"
@@ -115,7 +114,7 @@ func Install(tracer *tracing.Tracer, registries []Registry, opts ...Option) (*In
 	if len(registries) == 0 {
 		return nil, errNoRegistry
 	}
-	if mode.Of(tracer.Client()).IsLocal {
+	if tracer.Client().Process().Mode.IsLocal {
 		return &Installed{tracer: tracer, routers: newRouterFactory(tracer)}, nil
 	}
 	cfg := config{}
@@ -158,7 +157,7 @@ func newInstalled(tracer *tracing.Tracer, cfg config) (*Installed, error) {
 	graceful_shutdown.Init(append(cfg.shutdownOptions, graceful_shutdown.WithoutInternalSignal(), in.captureShutdownConfig)...)
 	in.metadataWriter = workaround.RetryMetadataWrites(tracer.Client(), in.isInOutage)
 	workaround.ReadBackMetadata()
-	lostcontext.Of(tracer.Client()).AddServer(lostcontext.Server{HasRequest: isIncomingCall, Decisions: decisionsInAttachments})
+	lostcontext.Of(tracer.Client().Process()).AddServer(lostcontext.Server{HasRequest: isIncomingCall, Decisions: decisionsInAttachments})
 	tracer.Client().OnShutdown(stopphase.Deregister, "dubbo-go probes", in.failProbes)
 	tracer.Client().OnShutdown(sdk.StopRPC, "dubbo-go", in.stop)
 	in.watchListeners()

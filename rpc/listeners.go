@@ -10,7 +10,6 @@ import (
 	"dubbo.apache.org/dubbo-go/v3/common/constant"
 	"dubbo.apache.org/dubbo-go/v3/protocol/base"
 
-	"github.com/bluegreen-go/bluegreen/internal/process/readiness"
 	"github.com/bluegreen-go/bluegreen/internal/process/stopphase"
 	"github.com/bluegreen-go/bluegreen/internal/report/inventory"
 	"github.com/bluegreen-go/bluegreen/rpc/internal/workaround"
@@ -25,7 +24,7 @@ func (in *Installed) watchListeners() {
 	client := in.tracer.Client()
 	listeners := workaround.NewListeners(in.onListenerChange)
 	in.registrations.listeners = listeners
-	readiness.Of(client).Add(func() error {
+	client.Process().Readiness.Add(func() error {
 		if in.exportedServices.Load() > 0 && !in.hasBegunExport.Load() {
 			return errors.New("the server of dubbo-go is starting")
 		}

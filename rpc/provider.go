@@ -39,7 +39,7 @@ type providerFilter struct {
 }
 
 func newProviderFilter(tracer *tracing.Tracer, runningHandlers *atomic.Int64) *providerFilter {
-	f := &providerFilter{tracer: tracer, census: census.Of(tracer.Client()), runningHandlers: runningHandlers}
+	f := &providerFilter{tracer: tracer, census: census.Of(tracer.Client().Process()), runningHandlers: runningHandlers}
 	f.census.AddServer(census.Dubbo)
 	return f
 }

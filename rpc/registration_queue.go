@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"sync/atomic"
 
-	"github.com/bluegreen-go/bluegreen/internal/process/fatal"
-	"github.com/bluegreen-go/bluegreen/internal/process/readiness"
 	"github.com/bluegreen-go/bluegreen/internal/wait/iolock"
 	"github.com/bluegreen-go/bluegreen/rpc/internal/workaround"
 )
@@ -54,12 +52,12 @@ func (q *registrationQueue) flush() error {
 // sendDelayedRegistrations flushes the queue. An error ends a starting process, as it would have ended the export of
 // dubbo-go. A process that Nacos has accepted before only logs it.
 func (in *Installed) sendDelayedRegistrations() {
-	wasAccepted := readiness.Of(in.tracer.Client()).IsRegistered()
+	wasAccepted := in.tracer.Client().Process().Readiness.IsRegistered()
 	switch err := in.registrations.flush(); {
 	case err == nil || in.isStopping.Load():
 	case wasAccepted:
 		in.tracer.Client().Logger().Error("bluegreen: a delayed registration in Nacos has failed, so callers cannot find its service; remove the cause, and restart this process", "error", err)
 	default:
-		fatal.End(in.tracer.Client(), fmt.Errorf("rpc: failed to register in Nacos: %w", err))
+		in.tracer.Client().Process().Fail(fmt.Errorf("rpc: failed to register in Nacos: %w", err))
 	}
 }

@@ -16,8 +16,6 @@ import (
 	"dubbo.apache.org/dubbo-go/v3/metadata/report"
 	"dubbo.apache.org/dubbo-go/v3/server"
 
-	"github.com/bluegreen-go/bluegreen/internal/process/fatal"
-	"github.com/bluegreen-go/bluegreen/internal/process/readiness"
 	"github.com/bluegreen-go/bluegreen/internal/report/census"
 	"github.com/bluegreen-go/bluegreen/rpc/internal/settings"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -159,7 +157,7 @@ func (f *registryInterceptor) prepareSearch() {
 			})
 		}
 	}
-	checks := readiness.Of(f.adapter.tracer.Client())
+	checks := f.adapter.tracer.Client().Process().Readiness
 	checks.AddForStart(f.checkSearch)
 	checks.Add(f.checkProvider)
 	for _, r := range f.adapter.earlyReferences {
@@ -224,7 +222,7 @@ func (f *registryInterceptor) locateRules(url *common.URL, add func(*common.URL)
 	}
 	if !f.adapter.registrations.isAwaitingRules.Swap(true) {
 		time.AfterFunc(warmUpLimit, f.endSearch)
-		readiness.Of(f.adapter.tracer.Client()).AfterWarmUp(func() { time.AfterFunc(registrySearchLimit, f.endSearch) })
+		f.adapter.tracer.Client().Process().Readiness.AfterWarmUp(func() { time.AfterFunc(registrySearchLimit, f.endSearch) })
 	}
 	if !add(url) {
 		return nil
@@ -237,7 +235,7 @@ func (f *registryInterceptor) endSearch() {
 	defer f.mu.Unlock()
 	if f.adapter.registrations.isAwaitingRules.Load() && f.host.NeedsNacos() && !f.adapter.isStopping.Load() {
 		if err := f.chooseRules(false); err != nil {
-			fatal.End(f.adapter.tracer.Client(), err)
+			f.adapter.tracer.Client().Process().Fail(err)
 		}
 	}
 }

@@ -17,7 +17,6 @@ import (
 	dubboregistry "dubbo.apache.org/dubbo-go/v3/registry"
 	"dubbo.apache.org/dubbo-go/v3/server"
 
-	"github.com/bluegreen-go/bluegreen/internal/process/readiness"
 	"github.com/bluegreen-go/bluegreen/internal/test/sdktest"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
@@ -96,7 +95,7 @@ func TestSearchWaitsForTheEndOfTheWarmUp(t *testing.T) {
 				t.Fatal(err)
 			}
 			time.Sleep(warmUp)
-			readiness.Of(f.adapter.tracer.Client()).EndWarmUp()
+			f.adapter.tracer.Client().Process().Readiness.EndWarmUp()
 			time.Sleep(time.Hour)
 			f.mu.Lock()
 			defer f.mu.Unlock()

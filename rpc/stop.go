@@ -10,7 +10,6 @@ import (
 	"dubbo.apache.org/dubbo-go/v3/graceful_shutdown"
 	"dubbo.apache.org/dubbo-go/v3/metrics/probe"
 
-	"github.com/bluegreen-go/bluegreen/internal/process/background"
 	"github.com/bluegreen-go/bluegreen/internal/process/stopphase"
 	"github.com/bluegreen-go/bluegreen/rpc/internal/workaround"
 )
@@ -89,7 +88,7 @@ func (in *Installed) stop(ctx context.Context) error {
 		return graceful_shutdown.Shutdown(ctx)
 	}
 	s := workaround.Shutdown{Settings: in.shutdownConfig, RunningHandlers: &in.runningHandlers, BeforeDubbo: in.metadataWriter.GiveUp, Log: in.tracer.Client().Logger()}
-	work := background.Of(in.tracer.Client())
+	work := in.tracer.Client().Process().Background
 	s.HasBackgroundWork = func() bool { return !work.IsIdle() }
 	if err := in.checkDeregistered(ctx); err != nil {
 		s.Log.Warn("bluegreen: failed to deregister; notifying connected callers of the shutdown directly", "error", err)

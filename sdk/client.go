@@ -12,12 +12,8 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/message"
-	"github.com/bluegreen-go/bluegreen/internal/process/readiness"
-	"github.com/bluegreen-go/bluegreen/internal/report/outcome"
-	"github.com/bluegreen-go/bluegreen/internal/request/lostcolor"
+	"github.com/bluegreen-go/bluegreen/internal/process"
 	"github.com/bluegreen-go/bluegreen/internal/rules/follow"
-	"github.com/bluegreen-go/bluegreen/internal/rules/kept"
-	"github.com/bluegreen-go/bluegreen/internal/rules/listdemand"
 	"github.com/bluegreen-go/bluegreen/internal/wait/wake"
 )
 
@@ -36,9 +32,7 @@ type Client struct {
 	cfg            config
 	follower       *follow.Follower
 	activity       Activity
-	outcomes       outcome.Recorder
-	lostColors     *lostcolor.Breaker
-	savedDocuments kept.Documents
+	process        *process.State
 	samplingMu     sync.Mutex // held by sampleOutcomes
 	rules          atomic.Pointer[Rules]
 	rulesChanged   atomic.Pointer[chan struct{}] // closed when rules is replaced
@@ -51,7 +45,6 @@ type Client struct {
 	channelsToRefresh  map[string]bool  // channels to load again
 	requestedRevisions map[string]int64 // channel → newest revision passed to Refresh
 	parts              []namedPart
-	sharedValues       map[any]any
 	shutdownHooks      []shutdownHook
 	subscriptions      map[int]*subscription
 	nextSubscriptionID int
@@ -136,7 +129,7 @@ func NewClient(id Identity, source Source, opts ...Option) (*Client, error) {
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	c := &Client{
-		id: id, source: source, cfg: newConfig(id, opts), sharedValues: map[any]any{},
+		id: id, source: source, cfg: newConfig(id, opts),
 		rulesLoaded: make(chan struct{}), channelsToRefresh: map[string]bool{},
 		requestedRevisions: map[string]int64{}, subscriptions: map[int]*subscription{}, channelReports: map[string]ChannelReport{}, convergedRevisions: map[string]int64{}, loadByChannel: map[string]Load{},
 		reportSignal: wake.NewSignal(), cancel: cancel,
@@ -148,10 +141,10 @@ func NewClient(id Identity, source Source, opts ...Option) (*Client, error) {
 		Interval: func() time.Duration { return c.cfg.minPollInterval + c.cfg.jitter(c.cfg.minPollInterval) },
 		Apply:    c.applyPushes, Read: c.readOutdatedDocuments, Done: c.finishReadRound,
 	})
-	c.sharedValues[outcome.SharedKey{}], c.sharedValues[kept.SharedKey{}] = &c.outcomes, &c.savedDocuments
-	c.lostColors = lostcolor.Of(c)
-	c.savedDocuments.ReadLastGoodFile = func() map[string]string { return c.lastGoodFileIfSameSource().Documents }
-	c.savedDocuments.LastGoodPath = c.cfg.lastGoodPath
+	c.process = process.NewState(c.cfg.logger)
+	c.process.ListDemand.OnRaise = c.follower.Wake
+	c.process.SavedDocuments.ReadLastGoodFile = func() map[string]string { return c.lastGoodFileIfSameSource().Documents }
+	c.process.SavedDocuments.LastGoodPath = c.cfg.lastGoodPath
 	c.activity.onBusyChange = c.onActivityChange
 	c.workDeadline.renewContext()
 	changed := make(chan struct{})
@@ -162,8 +155,7 @@ func NewClient(id Identity, source Source, opts ...Option) (*Client, error) {
 		c.cfg.logger.Warn("bluegreen: failed to read the last-good rules file", "error", err)
 	}
 	c.state = newRuleState(fallback)
-	c.state.service, c.state.listDemand = id.Service, &listdemand.Demand{OnRaise: c.follower.Wake}
-	c.sharedValues[listdemand.SharedKey{}] = c.state.listDemand
+	c.state.service, c.state.listDemand = id.Service, c.process.ListDemand
 	opened := sourceOpenedSignal(source)
 	select {
 	case <-opened:
@@ -214,7 +206,7 @@ func (c *Client) markSourceOpen() {
 	if !c.sourceOpenedAt.CompareAndSwap(nil, &now) {
 		return
 	}
-	checks := readiness.Of(c)
+	checks := c.process.Readiness
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	checks.RequireRules()
@@ -229,19 +221,9 @@ func (c *Client) timeSinceSourceOpened() time.Duration {
 	return 0
 }
 
-// Shared returns the value that the client holds under the key. The first call creates it.
-// Adapters keep values there that must exist once per process, even if the adapter is set up
-// several times. create must not call Shared.
-func (c *Client) Shared(key any, create func() any) any {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	v, ok := c.sharedValues[key]
-	if !ok {
-		v = create()
-		c.sharedValues[key] = v
-	}
-	return v
-}
+// Process returns the parts that exist once per process. It is for the adapters of this module, and may change in any
+// version.
+func (c *Client) Process() *process.State { return c.process }
 
 // Identity returns the identity of this process.
 func (c *Client) Identity() Identity { return c.id }

@@ -177,7 +177,7 @@ func (c *Client) buildReportFor(rules *Rules) (Report, []string) {
 		} else {
 			c.addDecidedTasks(&p, ch)
 		}
-		p.Load, p.IsBraking = c.loadByChannel[ch.Name], c.outcomes.Channel(ch.Name).IsBraking()
+		p.Load, p.IsBraking = c.loadByChannel[ch.Name], c.process.Outcomes.Channel(ch.Name).IsBraking()
 		p.Undecided = max(1, count.lastUndecidedRequestRevision.Load())
 		r.Channels = append(r.Channels, p)
 	}
@@ -205,7 +205,7 @@ func (c *Client) reportLoop(ctx context.Context) {
 		if !c.awaitReportDelay(ctx) {
 			return
 		}
-		outcomes, prompt := c.outcomes.Total(), c.outcomes.PromptTotal()
+		outcomes, prompt := c.process.Outcomes.Total(), c.process.Outcomes.PromptTotal()
 		now, keys := c.buildReport()
 		if seq > 0 && !mustResend && !needsReport(&sent, &now, spent, c.Rules()) && slices.Equal(keys, sentKeys) && !c.isOutcomeReportDue(now.At) {
 			continue

@@ -36,7 +36,7 @@ func (c *Client) finishReadRound(readErr error) {
 		c.useFallbackRules()
 	}
 	c.reportLostDocuments()
-	if c.Rules().Origin() == FromSource && c.savedDocuments.ClearDirty() {
+	if c.Rules().Origin() == FromSource && c.process.SavedDocuments.ClearDirty() {
 		c.writeLastGood()
 	}
 	c.checkConvergence()

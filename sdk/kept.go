@@ -49,15 +49,15 @@ func (c *Client) reportLostDocuments() {
 			text, revision = h.textBeforeStart, ix.Revision
 		}
 	}
-	c.savedDocuments.SetLost(catalog.Index, text != "" && isDocumentLost(h.problem), revision, text)
-	for _, was := range c.savedDocuments.LostCopies() {
+	c.process.SavedDocuments.SetLost(catalog.Index, text != "" && isDocumentLost(h.problem), revision, text)
+	for _, was := range c.process.SavedDocuments.LostCopies() {
 		if name, ok := strings.CutPrefix(was.ID, catalog.Channel); ok && c.state.channels[name] == nil {
-			c.savedDocuments.SetLost(was.ID, false, 0, "")
+			c.process.SavedDocuments.SetLost(was.ID, false, 0, "")
 		}
 	}
 	for _, h := range c.state.channels {
 		if ch := h.lastValid; ch != nil {
-			c.savedDocuments.SetLost(h.dataID, isDocumentLost(h.problem) && (ch.IsActive() || ch.Has(c.id.Service)), ch.Revision, h.text)
+			c.process.SavedDocuments.SetLost(h.dataID, isDocumentLost(h.problem) && (ch.IsActive() || ch.Has(c.id.Service)), ch.Revision, h.text)
 		}
 	}
 }
@@ -65,7 +65,7 @@ func (c *Client) reportLostDocuments() {
 // writeLastGood writes the last-good file. It logs only the first of a series of errors.
 func (c *Client) writeLastGood() {
 	f := c.state.lastGoodContent()
-	f.Source, f.Documents = c.sourceName(), c.savedDocuments.SavedTexts()
+	f.Source, f.Documents = c.sourceName(), c.process.SavedDocuments.SavedTexts()
 	err := f.write(c.cfg.lastGoodPath)
 	if err != nil && !c.isLastGoodUnwritable {
 		c.cfg.logger.Warn("bluegreen: failed to write the last-good rules file, which this process needs to restart while Nacos is unavailable; make its directory writable", "file", c.cfg.lastGoodPath, "error", err)
@@ -76,7 +76,7 @@ func (c *Client) writeLastGood() {
 // addLostDocuments adds the copies of lost documents to a report, and returns their change keys. The rules have
 // their own problems; a lost document of an adapter becomes one here.
 func (c *Client) addLostDocuments(r *Report) (changeKeys []string) {
-	for _, doc := range c.savedDocuments.LostCopies() {
+	for _, doc := range c.process.SavedDocuments.LostCopies() {
 		if r.Sections == nil {
 			r.Sections = map[string][]json.RawMessage{}
 		}

@@ -30,7 +30,7 @@ func (r *Rules) minOutcomeReportGap(service string) time.Duration {
 
 // wallTime returns a time as other processes see it in reports.
 func (c *Client) wallTime(t time.Time) time.Time {
-	return t.Add(time.Duration(c.outcomes.ClockError.Load()))
+	return t.Add(time.Duration(c.process.Outcomes.ClockError.Load()))
 }
 
 // sampleOutcomes makes the recorder follow the active channels and adds its new counts to their
@@ -51,16 +51,16 @@ func (c *Client) sampleOutcomes(now time.Time) {
 			r.IsOut[color], r.Share[color] = ch.StageOf(color) == Out, ch.Share.Of(color)
 		}
 		ch.applyReporting(&r, &c.id)
-		if (!r.IsMember || c.outcomes.IsEntry.Load()) && ch.MayBrake(ch.Release.Trial) { // other members decide for their own colour
+		if (!r.IsMember || c.process.Outcomes.IsEntry.Load()) && ch.MayBrake(ch.Release.Trial) { // other members decide for their own colour
 			r.MayBrake = outcome.Color(ch.Release.Trial)
 		}
-		wasBraking = append(wasBraking, c.outcomes.Channel(ch.Name).IsBraking())
+		wasBraking = append(wasBraking, c.process.Outcomes.Channel(ch.Name).IsBraking())
 		releases = append(releases, r)
 	}
-	c.outcomes.Sample(c.wallTime(now), releases)
-	c.lostColors.Update(time.Now()) // it needs no wall clock
+	c.process.Outcomes.Sample(c.wallTime(now), releases)
+	c.process.LostColors.Update(time.Now()) // it needs no wall clock
 	for i, r := range releases {
-		if isBraking := c.outcomes.Channel(r.Channel).IsBraking(); isBraking && !wasBraking[i] {
+		if isBraking := c.process.Outcomes.Channel(r.Channel).IsBraking(); isBraking && !wasBraking[i] {
 			c.cfg.logger.Warn("bluegreen: the new code fails while the old code works; this process sends it only probes", "channel", r.Channel, "color", Color(r.MayBrake))
 		} else if wasBraking[i] && !isBraking {
 			c.cfg.logger.Info("bluegreen: this process follows the published share again", "channel", r.Channel)
@@ -77,7 +77,7 @@ func (r *Rules) maxOutcomeReportGap(service string) time.Duration {
 type outcomeTexts struct{ history, totals string }
 
 func (c *Client) outcomesOf(rules *Rules, ch *Channel, now time.Time) (texts outcomeTexts) {
-	counts := c.outcomes.Channel(ch.Name)
+	counts := c.process.Outcomes.Channel(ch.Name)
 	if counts == nil || !ch.IsActive() {
 		return texts
 	}
@@ -96,7 +96,7 @@ func (c *Client) isOutcomeReportDue(now time.Time) bool {
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.outcomes.Total() != c.lastReport.outcomeCount && now.Sub(c.lastReport.At) >= c.Rules().minOutcomeReportGap(c.id.Service)
+	return c.process.Outcomes.Total() != c.lastReport.outcomeCount && now.Sub(c.lastReport.At) >= c.Rules().minOutcomeReportGap(c.id.Service)
 }
 
 // isPromptReportDue reports whether the rules ask for new outcomes within seconds, and this slot has had no
@@ -104,7 +104,7 @@ func (c *Client) isOutcomeReportDue(now time.Time) bool {
 func (c *Client) isPromptReportDue(now time.Time) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.outcomes.PromptTotal() > c.lastReport.promptCount && outcome.SlotOf(now) != outcome.SlotOf(c.lastReport.At)
+	return c.process.Outcomes.PromptTotal() > c.lastReport.promptCount && outcome.SlotOf(now) != outcome.SlotOf(c.lastReport.At)
 }
 
 // maxReportDelay returns the maximum random delay before the next report.

@@ -16,7 +16,7 @@ func TestOutcomesAreReportedSteadily(t *testing.T) {
 		time.Sleep(time.Minute)
 		before := r.reportCount()
 		for i := range uint32(600) {
-			w.client.outcomes.Channel("shop").Count(outcome.Key{Color: outcome.Color(Blue)}, i, true, outcome.Untimed)
+			w.client.process.Outcomes.Channel("shop").Count(outcome.Key{Color: outcome.Color(Blue)}, i, true, outcome.Untimed)
 			time.Sleep(time.Second)
 		}
 		time.Sleep(time.Minute)
@@ -55,7 +55,7 @@ func TestTrafficIsReportedRarely(t *testing.T) {
 			before := r.reportCount()
 			for range 3600 {
 				time.Sleep(time.Second / 2)
-				w.client.outcomes.ReceivedRequests.Add(int64(c.rate))
+				w.client.process.Outcomes.ReceivedRequests.Add(int64(c.rate))
 				time.Sleep(time.Second / 2)
 			}
 			w.wantReportCount(r, before, c.reports)

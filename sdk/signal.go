@@ -9,8 +9,6 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/process/fatal"
-	"github.com/bluegreen-go/bluegreen/internal/process/readiness"
 	"github.com/bluegreen-go/bluegreen/internal/wait/pause"
 )
 
@@ -36,12 +34,12 @@ func (c *Client) Run(ctx context.Context, limit time.Duration) error {
 	}
 	ctx, end := context.WithCancelCause(ctx)
 	defer end(nil)
-	failure := fatal.Context(c)
+	failure := c.process.Failure()
 	defer context.AfterFunc(failure, func() { end(context.Cause(failure)) })()
 	defer time.AfterFunc(c.cfg.startTimeout, c.waiveRulesWithoutSource).Stop()
 	told, stop := signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	readiness.Of(c).EndWarmUp()
+	c.process.Readiness.EndWarmUp()
 	c.probeUntilReady(told)
 	<-told.Done()
 	stop() // from here on, a signal has its default effect
@@ -62,7 +60,7 @@ func (c *Client) Run(ctx context.Context, limit time.Duration) error {
 // waiveRulesWithoutSource lets a process become ready that has no location for its rules, such as one that calls only
 // direct addresses.
 func (c *Client) waiveRulesWithoutSource() {
-	checks := readiness.Of(c)
+	checks := c.process.Readiness
 	c.mu.Lock() // markSourceOpen takes the waiver back under this lock
 	defer c.mu.Unlock()
 	if c.sourceOpenedAt.Load() == nil {
@@ -77,7 +75,7 @@ const selfProbeInterval = 5 * time.Second
 // end it.
 func (c *Client) probeUntilReady(ctx context.Context) {
 	for pause.For(ctx, selfProbeInterval) {
-		if readiness.Of(c).Probe(c.Rules().Origin() != NotLoaded) == nil {
+		if c.process.Readiness.Probe(c.Rules().Origin() != NotLoaded) == nil {
 			return
 		}
 	}

@@ -10,7 +10,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/process/readiness"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 )
@@ -41,7 +40,7 @@ func TestSignalEndsAProgramThatIgnoresRun(t *testing.T) {
 
 func TestProcessNotesItsReadinessWithoutAProbe(t *testing.T) {
 	withClient(t, func(t *testing.T, w *testClient) {
-		admission := readiness.Of(w.client).NewAdmission()
+		admission := w.client.process.Readiness.NewAdmission()
 		admission.Postpone()
 		w.client.probeUntilReady(t.Context())
 		if !admission.HasServed() {

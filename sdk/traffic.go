@@ -32,7 +32,7 @@ func (m *trafficMeter) rate(count int64, now time.Time) (perSecond float64, isNe
 
 // measureTraffic updates [Report.Traffic], and triggers a report if one is due.
 func (c *Client) measureTraffic(m *trafficMeter, now time.Time) {
-	rate, isNew := m.rate(c.outcomes.ReceivedRequests.Load(), now)
+	rate, isNew := m.rate(c.process.Outcomes.ReceivedRequests.Load(), now)
 	if !isNew {
 		return
 	}

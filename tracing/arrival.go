@@ -58,7 +58,7 @@ func (l *arrivalLog) admit(path string, now time.Time) bool {
 
 // censusRecorder returns the recorder of a process, and creates it at the first call.
 func censusRecorder(client *sdk.Client) *census.Recorder {
-	return client.Shared(census.SharedKey{}, func() any {
+	return client.Process().Census.Get(func() *census.Recorder {
 		own, r := client.Identity(), &census.Recorder{}
 		r.IsOut = func() bool {
 			rules := client.Rules()
@@ -70,5 +70,5 @@ func censusRecorder(client *sdk.Client) *census.Recorder {
 			}
 		})
 		return r
-	}).(*census.Recorder)
+	})
 }

@@ -39,7 +39,7 @@ func Detach(ctx context.Context) context.Context {
 // an abort or a rollback of the colour of this process. Work that begins after the abort gets as much time as the abort
 // has given, counted from its own start. A panic in f ends the process, as in any goroutine.
 func (t *Tracer) Go(ctx context.Context, name string, f func(context.Context)) {
-	group := background.Of(t.client)
+	group := t.client.Process().Background
 	t.process.awaitWorkOnce.Do(func() { t.client.OnShutdown(stopphase.Background, "background work", group.Stop) })
 	w := &heldWork{Context: lostcontext.Mark(Detach(ctx)), tracer: t}
 	if request := FromContext(ctx); request != nil {

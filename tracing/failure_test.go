@@ -32,7 +32,7 @@ func TestFailedHTTPRequestIsLoggedWithTheReportedID(t *testing.T) {
 	} {
 		tracer := newOutcomeCountingTracer(t, "order", sdk.Blue)
 		var log strings.Builder
-		outcome.RecorderOf(tracer.Client()).Logger.Store(slog.New(slog.NewTextHandler(&log, nil)))
+		tracer.Client().Process().Outcomes.Logger.Store(slog.New(slog.NewTextHandler(&log, nil)))
 		r := httptest.NewRequest(http.MethodGet, "/", nil)
 		r.Header.Set("traceparent", tt.traceparent)
 		r.Header.Set(tracing.Key, "#7~shop:b:17")

@@ -36,7 +36,7 @@ func (t *Tracer) findRequest(ctx context.Context, target string) (context.Contex
 
 // lostContextDetector returns the detector of a process, and creates it at the first call.
 func lostContextDetector(client *sdk.Client, recorder *outcome.Recorder) *lostcontext.Detector {
-	return client.Shared(lostcontext.SharedKey{}, func() any {
+	return client.Process().LostContexts.Get(func() *lostcontext.Detector {
 		d := &lostcontext.Detector{Received: &recorder.ReceivedRequests}
 		var addPart sync.Once
 		d.OnFound = func(target string) {
@@ -56,5 +56,5 @@ func lostContextDetector(client *sdk.Client, recorder *outcome.Recorder) *lostco
 			client.Recheck()
 		}
 		return d
-	}).(*lostcontext.Detector)
+	})
 }

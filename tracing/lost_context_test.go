@@ -106,7 +106,7 @@ func TestH2CDecidesEachRequestOrIsNamed(t *testing.T) {
 }
 
 func TestCutListOfLostContextsSaysSo(t *testing.T) {
-	d := lostcontext.Of(newTracer(t, "gateway", sdk.Neutral).Client())
+	d := lostcontext.Of(newTracer(t, "gateway", sdk.Neutral).Client().Process())
 	for i := range 20 {
 		d.Add(fmt.Sprint("method", i))
 	}

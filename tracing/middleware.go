@@ -86,7 +86,7 @@ func (t *Tracer) Middleware(opts ...MiddlewareOption) func(http.Handler) http.Ha
 	}
 	t.dropInvalidOptions(&c)
 	var err error
-	if c.healthChecks, err = healthcheck.Of(t.client); err != nil {
+	if c.healthChecks, err = healthcheck.Of(t.client.Process()); err != nil {
 		t.client.Logger().Error("bluegreen: ignoring an invalid health check", "error", err)
 	}
 	if c.peers != nil {

@@ -11,8 +11,6 @@ import (
 	"go.opentelemetry.io/otel/trace"
 
 	"github.com/bluegreen-go/bluegreen/internal/report/census"
-	"github.com/bluegreen-go/bluegreen/internal/report/outcome"
-	"github.com/bluegreen-go/bluegreen/internal/request/lostcolor"
 	"github.com/bluegreen-go/bluegreen/internal/request/lostcontext"
 	"github.com/bluegreen-go/bluegreen/internal/rules/listdemand"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -47,20 +45,18 @@ type processState struct {
 	traces          recentTraces
 }
 
-type processKey struct{}
-
 // New returns a tracer that follows the rules of client. All tracers of a client share the same
 // [Counters].
 func New(client *sdk.Client) *Tracer {
-	recorder, lostColors := outcome.RecorderOf(client), lostcolor.Of(client)
+	recorder, lostColors := client.Process().Outcomes, client.Process().LostColors
 	recorder.Logger.Store(client.Logger())
-	p := client.Shared(processKey{}, func() any {
+	p := client.Process().Tracing.Get(func() *processState {
 		return &processState{counters: Counters{outcomes: recorder, lostColors: lostColors, identity: client.Identity(), lane: newLaneCounter(client)}}
-	}).(*processState)
+	})
 	p.reportLaneCounts(client)
 	return &Tracer{
 		client: client, counters: &p.counters, lostContexts: lostContextDetector(client, recorder), process: p,
-		dns: &p.dns, traces: &p.traces, census: censusRecorder(client), listDemand: listdemand.Of(client),
+		dns: &p.dns, traces: &p.traces, census: censusRecorder(client), listDemand: client.Process().ListDemand,
 	}
 }
 

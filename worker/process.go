@@ -8,7 +8,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/process/mode"
 	"github.com/bluegreen-go/bluegreen/internal/process/stopphase"
 	"github.com/bluegreen-go/bluegreen/internal/report/cutwork"
 	"github.com/bluegreen-go/bluegreen/internal/report/inventory"
@@ -27,14 +26,12 @@ type process struct {
 	runners []*runner
 }
 
-type processKey struct{}
-
 // start adds the worker to the process and to its reports.
 func (r *runner) start(app App) error {
-	p := r.client.Shared(processKey{}, func() any {
+	p := r.client.Process().Workers.Get(func() *process {
 		ctx, cancel := context.WithCancel(context.Background())
 		return &process{ctx: ctx, cancel: cancel}
-	}).(*process)
+	})
 	if err := p.add(r); err != nil || r.isRefresh {
 		return err
 	}
@@ -42,7 +39,7 @@ func (r *runner) start(app App) error {
 		p.followMembers(r, lists)
 		return nil
 	}
-	if mode.Of(r.client).IsLocal { // the only process needs no member list
+	if r.client.Process().Mode.IsLocal { // the only process needs no member list
 		return nil
 	}
 	app.OnNacos(func(cfg nacos.Config) error {
@@ -123,7 +120,7 @@ func (p *process) stop(ctx context.Context) (err error) {
 // awaitJobs blocks while a job of the process runs, because the job may feed the worker. It returns in time for the
 // last items: they keep a quarter of the time until the deadline of ctx, and the duration of the slowest recent item.
 func (r *runner) awaitJobs(ctx context.Context) {
-	jobsEnded := stopphase.RunsOf(r.client).Close()
+	jobsEnded := r.client.Process().JobRuns.Close()
 	deadline, hasDeadline := ctx.Deadline()
 	end := deadline.Add(-time.Until(deadline) / 4)
 	for !hasDeadline || time.Until(end) > r.slowestItemDuration() {

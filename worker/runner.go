@@ -69,7 +69,7 @@ func newRunner(tracer *tracing.Tracer, name string, loop func(context.Context, *
 	return &runner{
 		name: name, group: group, loop: loop, isRefresh: isRefresh, tracer: tracer, client: client, self: client.Identity(),
 		operation: tracing.Operation{Kind: sdk.KindMQ, Name: outcome.MessageOperation(group, "items", true), Path: group},
-		progress:  progress.Of(client, func(section func() any) { client.AddPart(progress.Section, sdk.SectionFunc(section)) }),
+		progress:  progress.Of(client.Process(), func(section func() any) { client.AddPart(progress.Section, sdk.SectionFunc(section)) }),
 		log:       client.Logger().With("worker", name), changed: wake.NewSignal(), restarts: restartBackoff.Start(),
 	}
 }

@@ -19,7 +19,6 @@ import (
 	"go.opentelemetry.io/otel/metric"
 
 	"github.com/bluegreen-go/bluegreen/internal/process/meters"
-	"github.com/bluegreen-go/bluegreen/internal/process/mode"
 	"github.com/bluegreen-go/bluegreen/job"
 	jobnacos "github.com/bluegreen-go/bluegreen/job/nacos"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -84,9 +83,9 @@ func add(app App, d definition) error {
 	if err := reserveName(client, d); err != nil {
 		return err
 	}
-	switch m := mode.Of(client); {
+	switch m := client.Process().Mode; {
 	case m.IsLocal:
-		return start(app, d, client.Shared(localCoordinatorKey{}, func() any { return new(job.Memory) }).(*job.Memory))
+		return start(app, d, &processOf(client).localCoordinator)
 	case m.HasOwnSource:
 		client.Logger().Warn("bluegreen: a job does not run, because an App with WithSource has no Nacos; add bluegreen.WithLocal", "job", d.name)
 	}
@@ -100,25 +99,30 @@ func add(app App, d definition) error {
 	return nil
 }
 
-type localCoordinatorKey struct{}
-
 // start creates a job, which runs until the process stops.
 func start(app App, d definition, coordinator job.Coordinator) error {
 	j, err := job.New(app.Tracer(), d.name, d.schedule, d.shards, d.run, append([]job.Option{job.WithCoordinator(coordinator)}, d.opts...)...)
 	if err != nil {
 		return err
 	}
-	meters.Of(app.Tracer().Client()).Add(func(m metric.Meter) (metric.Registration, error) { return job.RegisterMetrics(m, j) })
+	meters.Of(app.Tracer().Client().Process()).Add(func(m metric.Meter) (metric.Registration, error) { return job.RegisterMetrics(m, j) })
 	return nil
 }
 
-type definitionsKey struct{}
+// process has what all jobs of a process share.
+type process struct {
+	definitions      sync.Map   // name → definition
+	localCoordinator job.Memory // for an App without any server
+}
+
+func processOf(client *sdk.Client) *process {
+	return client.Process().Cron.Get(func() *process { return new(process) })
+}
 
 // reserveName records the name of a job in its process. Two jobs with one name would compete for the
 // same claims, so that each run calls only one of their functions.
 func reserveName(client *sdk.Client, d definition) error {
-	definitions := client.Shared(definitionsKey{}, func() any { return new(sync.Map) }).(*sync.Map)
-	first, isTaken := definitions.LoadOrStore(d.name, d)
+	first, isTaken := processOf(client).definitions.LoadOrStore(d.name, d)
 	if !isTaken {
 		return nil
 	}

@@ -20,11 +20,9 @@ type processState struct {
 	consumers sync.Map // consumerKey → *Consumer, from Start to Shutdown
 }
 
-type processStateKey struct{}
-
 func sharedProcessState(app App) *processState {
 	tracer := app.Tracer()
-	s := tracer.Client().Shared(processStateKey{}, func() any { return new(processState) }).(*processState)
+	s := tracer.Client().Process().RocketMQ.Get(func() *processState { return new(processState) })
 	s.Do(func() {
 		s.history = mq.Follow(tracer.Client())
 		s.messages = New(tracer, WithHistory(s.history.History))

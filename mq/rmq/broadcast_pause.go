@@ -5,7 +5,6 @@ import (
 	"os"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/rules/kept"
 	"github.com/bluegreen-go/bluegreen/mq/rmq/internal/pullloop"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -24,7 +23,7 @@ func (d *Driver) pausedOffsetsPath() string {
 	if !set.isBroadcasting || set.offsetPath(d.config.Group) != "" || set.startPosition.Kind != pullloop.FromLastOffset {
 		return ""
 	}
-	lastGood := d.messages.client().Shared(kept.SharedKey{}, nil).(*kept.Documents).LastGoodPath
+	lastGood := d.messages.client().Process().SavedDocuments.LastGoodPath
 	if lastGood == "" || d.messages.client().Identity().Color == sdk.Neutral {
 		return ""
 	}

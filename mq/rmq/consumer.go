@@ -93,7 +93,7 @@ func (c *Consumer) Start() error {
 			return errors.Join(fmt.Errorf("start RocketMQ consumer %s: %w", c.driver.config.Group, err), c.driver.Close())
 		}
 		runner := c.driver.run(c.process.history, nil)
-		meters.Of(c.driver.messages.client()).Add(func(m metric.Meter) (metric.Registration, error) { return mq.RegisterMetrics(m, runner) })
+		meters.Of(c.driver.messages.client().Process()).Add(func(m metric.Meter) (metric.Registration, error) { return mq.RegisterMetrics(m, runner) })
 		c.runner = runner
 	}
 	return nil

@@ -25,11 +25,9 @@ type processState struct {
 	messages *Messages
 }
 
-type processStateKey struct{}
-
 func sharedProcessState(app App) *processState {
 	tracer := app.Tracer()
-	s := tracer.Client().Shared(processStateKey{}, func() any { return new(processState) }).(*processState)
+	s := tracer.Client().Process().RocketMQ5.Get(func() *processState { return new(processState) })
 	s.once.Do(func() {
 		s.history = mq.Follow(tracer.Client())
 		s.messages = New(tracer, WithHistory(s.history.History))
@@ -81,7 +79,7 @@ func (c *Consumer) Start() error {
 	case err != nil:
 		return err
 	}
-	meters.Of(c.driver.messages.client()).Add(func(m metric.Meter) (metric.Registration, error) { return mq.RegisterMetrics(m, runner) })
+	meters.Of(c.driver.messages.client().Process()).Add(func(m metric.Meter) (metric.Registration, error) { return mq.RegisterMetrics(m, runner) })
 	return nil
 }
 

@@ -41,7 +41,7 @@ func TestLostColourThatFailsGetsOnlyProbes(t *testing.T) {
 			ch := checkoutChannel(0, 1)
 			c.change(ch)
 			s, client := setup(t, clientListing(instance("blue", 1, "blue", 100), instance("green", 1, "green", 100)), ch)
-			lost := lostcolor.Of(client)
+			lost := client.Process().LostColors
 			lost.Set(t, []lostcolor.Loss{{Service: "order", Color: outcome.Color(sdk.Green), HasAlternative: true}})
 			got := map[string]int{}
 			for i := range 900 {

@@ -50,7 +50,7 @@ func Ready(client *sdk.Client) (ok bool, why string) {
 	if client.State().Leaving {
 		return false, "shutting down"
 	}
-	origin, checks := client.Rules().Origin(), readiness.Of(client)
+	origin, checks := client.Rules().Origin(), client.Process().Readiness
 	if err := checks.Probe(origin != sdk.NotLoaded); err != nil {
 		if cause := client.Links().Source.Err; cause != nil && errors.Is(err, readiness.ErrNoRules) {
 			return false, err.Error() + ": " + cause.Error()

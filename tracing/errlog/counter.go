@@ -23,7 +23,7 @@ type Counter struct {
 // NewCounter returns a counter. From now on, the process reports that it counts its log records.
 func NewCounter(client *sdk.Client) *Counter {
 	client.AddPart(partName, sdk.PartFunc(func(*sdk.Channel) []string { return nil }))
-	return &Counter{client, outcome.RecorderOf(client)}
+	return &Counter{client, client.Process().Outcomes}
 }
 
 // Count counts one record if its level is Warn or higher. ctx is the context of the record's request,

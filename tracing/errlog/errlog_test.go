@@ -10,7 +10,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/bluegreen-go/bluegreen/internal/report/outcome"
 	"github.com/bluegreen-go/bluegreen/internal/test/leakcheck"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/tracing"
@@ -47,7 +46,7 @@ func TestLineOfAFailedRequestIsNoWarningOfTheApplication(t *testing.T) {
 	tracer := tracing.New(client)
 	var log bytes.Buffer
 	logger := slog.New(errlog.New(client, slog.NewTextHandler(&log, nil)))
-	outcome.RecorderOf(client).Logger.Store(logger)
+	client.Process().Outcomes.Logger.Store(logger)
 	_, trail := tracer.Start(t.Context(), nil)
 	tracer.Handle(trail, tracing.Operation{Name: "Place"}, func() tracing.Result { return tracing.Result{Failed: true} })
 	logger.Warn("of the application")

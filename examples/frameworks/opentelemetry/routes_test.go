@@ -135,7 +135,7 @@ func TestProcessKnowsOfItsRoutesBetweenReleases(t *testing.T) {
 		for range 3 {
 			get(h, "/orders/7")
 		}
-		if got, want := census.Of(app.Client()).Section().(census.Census).LacksRoutes, c.want == ""; got != want {
+		if got, want := census.Of(app.Client().Process()).Section().(census.Census).LacksRoutes, c.want == ""; got != want {
 			t.Errorf("%s: got LacksRoutes %t, want %t", name, got, want)
 		}
 	}

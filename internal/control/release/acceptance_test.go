@@ -17,7 +17,7 @@ func TestGateAsksAboutOnlyFailuresBeforeTheAcceptance(t *testing.T) {
 			if id.Version == "v2" && refunds < 2 {
 				refunds++
 				refund := outcome.Request{Color: outcome.Color(id.Color), Name: "Refund", Seed: r.Uint32(), HasFailed: true}
-				outcome.RecorderOf(w.clients["payment/blue"]).Channel("checkout").CountRequest(&refund)
+				w.clients["payment/blue"].Process().Outcomes.Channel("checkout").CountRequest(&refund)
 			}
 			return false
 		})

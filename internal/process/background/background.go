@@ -32,15 +32,11 @@ type Group struct {
 	running map[string]int // by name
 }
 
-type sharedKey struct{}
-
-// Of returns the group of the process with this client of the SDK.
-func Of(client interface{ Shared(any, func() any) any }) *Group {
-	return client.Shared(sharedKey{}, func() any {
-		g := &Group{running: map[string]int{}}
-		g.ctx, g.cancel = context.WithCancelCause(context.Background())
-		return g
-	}).(*Group)
+// NewGroup returns a group without work.
+func NewGroup() *Group {
+	g := &Group{running: map[string]int{}}
+	g.ctx, g.cancel = context.WithCancelCause(context.Background())
+	return g
 }
 
 // Context returns a context that ends when [Group.Stop] reaches its limit.

@@ -9,6 +9,8 @@ import (
 	"sync"
 
 	"go.opentelemetry.io/otel/metric"
+
+	"github.com/bluegreen-go/bluegreen/internal/process"
 )
 
 // Register registers instruments with a meter.
@@ -24,17 +26,9 @@ type Set struct {
 	registrations []metric.Registration
 }
 
-type sharedKey struct{}
-
-// Client is the part of sdk.Client that this package needs.
-type Client interface {
-	Shared(key any, create func() any) any
-	Logger() *slog.Logger
-}
-
-// Of returns the set of the process that the client belongs to.
-func Of(client Client) *Set {
-	return client.Shared(sharedKey{}, func() any { return &Set{log: client.Logger()} }).(*Set)
+// Of returns the set of a process.
+func Of(p *process.State) *Set {
+	return p.Meters.Get(func() *Set { return &Set{log: p.Logger()} })
 }
 
 // Use registers all parts with a meter, including parts that are added later.

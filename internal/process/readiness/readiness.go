@@ -21,15 +21,6 @@ type Checks struct {
 	isRegistered   atomic.Bool
 }
 
-type sharedKey struct{}
-
-// Of returns the checks of the process with this client of the SDK.
-func Of(client interface {
-	Shared(key any, create func() any) any
-}) *Checks {
-	return client.Shared(sharedKey{}, func() any { return &Checks{} }).(*Checks)
-}
-
 // Add adds a check that returns an error while the process is not ready. The check must not block.
 func (c *Checks) Add(check func() error) {
 	c.mu.Lock()

@@ -10,13 +10,6 @@ type Runs struct {
 	ended  chan struct{} // nil until Close
 }
 
-type runsKey struct{}
-
-// RunsOf returns the runs of the process of an sdk.Client.
-func RunsOf(client interface{ Shared(any, func() any) any }) *Runs {
-	return client.Shared(runsKey{}, func() any { return new(Runs) }).(*Runs)
-}
-
 // Begin counts a run until End. After Close, it counts nothing and returns false.
 func (r *Runs) Begin() bool {
 	r.mu.Lock()

@@ -9,8 +9,6 @@ import (
 	"sync"
 
 	"github.com/bluegreen-go/bluegreen/internal/nacos/libraryclient"
-	"github.com/bluegreen-go/bluegreen/internal/process/mode"
-	"github.com/bluegreen-go/bluegreen/internal/process/readiness"
 	"github.com/bluegreen-go/bluegreen/internal/wait/iolock"
 	"github.com/bluegreen-go/bluegreen/registry"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -41,21 +39,19 @@ type Directory struct {
 	opened  []*libraryclient.Client
 }
 
-type sharedKey struct{}
-
 // Of returns the directory of a process, and creates it at the first call. A starting process is then not ready until
 // it knows its Nacos.
 func Of(app App) *Directory {
 	client := app.Tracer().Client()
-	d := client.Shared(sharedKey{}, func() any {
+	d := client.Process().Directory.Get(func() *Directory {
 		return &Directory{client: client, stopped: make(chan struct{}), configured: make(chan struct{}), namings: map[string]*registry.Naming{}}
-	}).(*Directory)
+	})
 	d.startOnce.Do(func() {
-		if mode.Of(client).IsLocal {
+		if client.Process().Mode.IsLocal {
 			return
 		}
 		client.OnShutdown(sdk.StopClients, "naming clients", d.close)
-		readiness.Of(client).AddForStart(d.checkAddress)
+		client.Process().Readiness.AddForStart(d.checkAddress)
 		app.OnNacos(d.configure)
 	})
 	return d

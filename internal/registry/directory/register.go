@@ -13,8 +13,6 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/internal/input/value"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
-	"github.com/bluegreen-go/bluegreen/internal/process/mode"
-	"github.com/bluegreen-go/bluegreen/internal/process/readiness"
 	"github.com/bluegreen-go/bluegreen/internal/registry/recordname"
 	"github.com/bluegreen-go/bluegreen/registry"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -45,14 +43,14 @@ const connectTimeout = time.Minute
 // Register lists a server that listens on an address, until the process stops.
 // While Nacos is unreachable, Register succeeds and registers later. It does nothing in a local App.
 func (d *Directory) Register(kind Kind, listener string, r registry.Record) error {
-	if mode.Of(d.client).IsLocal {
+	if d.client.Process().Mode.IsLocal {
 		return nil
 	}
 	instance, err := d.instanceOf(kind, listener, &r)
 	if err != nil {
 		return err
 	}
-	readiness.Of(d.client).EndWarmUp()
+	d.client.Process().Readiness.EndWarmUp()
 	ctx, cancel := context.WithTimeoutCause(context.Background(), connectTimeout,
 		fmt.Errorf("no connection to Nacos after %v; set %s", connectTimeout, nacos.EnvAddress))
 	defer cancel()

@@ -10,7 +10,6 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
 	"github.com/nacos-group/nacos-sdk-go/v2/vo"
 
-	"github.com/bluegreen-go/bluegreen/internal/process/mode"
 	"github.com/bluegreen-go/bluegreen/registry"
 )
 
@@ -20,7 +19,7 @@ var errLocal = errors.New("a local App has no Nacos to find it in; give the clie
 // blocks until the address of Nacos is known. With BLUE_GREEN_REGISTRY_COPY=true, the lists include the processes
 // with the SDK that register only in the default location. A local App gets an error.
 func (d *Directory) Subscribe(at Location, deliver func([]model.Instance)) error {
-	if mode.Of(d.client).IsLocal {
+	if d.client.Process().Mode.IsLocal {
 		return errLocal
 	}
 	if err := d.awaitConfig(context.Background()); err != nil {

@@ -17,7 +17,7 @@ type cachedLostColors struct {
 func (s *Starter) lostColorsOf(tracer *tracing.Tracer) *lostcolor.Breaker {
 	cached := s.lostColors.Load()
 	if cached == nil || cached.tracer != tracer {
-		cached = &cachedLostColors{tracer, lostcolor.Of(tracer.Client())}
+		cached = &cachedLostColors{tracer, tracer.Client().Process().LostColors}
 		s.lostColors.Store(cached)
 	}
 	return cached.colors

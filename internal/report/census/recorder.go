@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"unicode"
 
+	"github.com/bluegreen-go/bluegreen/internal/process"
 	"github.com/bluegreen-go/bluegreen/internal/request/healthcheck"
 )
 
@@ -51,13 +52,8 @@ type counter struct {
 	work    Work // as of the last window with enough work
 }
 
-// SharedKey is the key under which the client of a process holds its recorder.
-type SharedKey struct{}
-
-// Of returns the recorder of a client. tracing.New has created it.
-func Of(client interface{ Shared(any, func() any) any }) *Recorder {
-	return client.Shared(SharedKey{}, nil).(*Recorder)
-}
+// Of returns the recorder of a process. tracing.New has created it.
+func Of(p *process.State) *Recorder { return p.Census.Get[Recorder](nil) }
 
 // Enable makes the recorder keep facts and, if isMeasuring, count work. onChange is called when the section is worth a report.
 func (r *Recorder) Enable(isMeasuring bool, onChange func()) {

@@ -7,16 +7,6 @@ import (
 	"time"
 )
 
-// SharedKey is the key under which an sdk.Client shares its [Recorder].
-type SharedKey struct{}
-
-// RecorderOf returns the recorder of an sdk.Client. The client creates it.
-func RecorderOf(client interface {
-	Shared(key any, create func() any) any
-}) *Recorder {
-	return client.Shared(SharedKey{}, nil).(*Recorder)
-}
-
 // Recorder counts the outcomes in one process. The zero Recorder is ready to use, and counts nothing
 // before the first call of [Recorder.Sample]. Its methods may be called concurrently.
 type Recorder struct {

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/process"
 	"github.com/bluegreen-go/bluegreen/internal/report/outcome"
 )
 
@@ -30,15 +31,11 @@ type Meter struct {
 	report      Report
 }
 
-type meterKey struct{}
-
-// Of returns the meter of an sdk.Client. Its first call for a client passes addSection the source of [Section].
-func Of(client interface {
-	Shared(key any, create func() any) any
-}, addSection func(func() any)) *Meter {
-	m := client.Shared(meterKey{}, func() any { return newMeter() }).(*Meter)
+// Of returns the meter of a process. Its first call for a process passes addSection the source of [Section].
+func Of(p *process.State, addSection func(func() any)) *Meter {
+	m := p.Progress.Get(newMeter)
 	m.register.Do(func() {
-		outcome.RecorderOf(client).OnSample.Store(new(m.sample))
+		p.Outcomes.OnSample.Store(new(m.sample))
 		addSection(m.section)
 	})
 	return m

@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"github.com/bluegreen-go/bluegreen/internal/input/value"
-	"github.com/bluegreen-go/bluegreen/internal/process/mode"
+	"github.com/bluegreen-go/bluegreen/internal/process"
 )
 
 // Env is the environment variable with the health checks of a service, in addition to the usual ones.
@@ -54,8 +54,8 @@ var routePattern = regexp.MustCompile(`^(?:([A-Z]+) +)?(/[^\s?*;，]*)$`)
 func FromEnv() (List, error) { return parse(value.Getenv(Env)) }
 
 // Of is like [FromEnv], but returns an empty list for an App that ignores the environment.
-func Of(client mode.Client) (List, error) {
-	if mode.Of(client).IgnoresEnvironment {
+func Of(p *process.State) (List, error) {
+	if p.Mode.IgnoresEnvironment {
 		return List{}, nil
 	}
 	return FromEnv()

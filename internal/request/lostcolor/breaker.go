@@ -46,15 +46,6 @@ type Breaker struct {
 	updatedAt  time.Time
 }
 
-type sharedKey struct{}
-
-// Of returns the breaker of the process with this client of the SDK.
-func Of(client interface {
-	Shared(key any, create func() any) any
-}) *Breaker {
-	return client.Shared(sharedKey{}, func() any { return &Breaker{} }).(*Breaker)
-}
-
 // calledService has the calls to each colour of one service.
 type calledService [colorCount]struct {
 	succeeded, failed, diverted atomic.Int64 // since the last update

@@ -12,6 +12,8 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+
+	"github.com/bluegreen-go/bluegreen/internal/process"
 )
 
 // Section is the name of the section of a report that has the result of [Detector.Targets].
@@ -54,12 +56,9 @@ type suspect struct {
 	count    int
 }
 
-// SharedKey is the key under which the client of a process holds its detector.
-type SharedKey struct{}
-
-// Of returns the detector of a client. tracing.New has created it.
-func Of(client interface{ Shared(any, func() any) any }) *Detector {
-	return client.Shared(SharedKey{}, func() any { return new(Detector) }).(*Detector)
+// Of returns the detector of a process. tracing.New has created it.
+func Of(p *process.State) *Detector {
+	return p.LostContexts.Get(func() *Detector { return new(Detector) })
 }
 
 // Server recognizes the requests of one framework in a context without a trail.

@@ -46,9 +46,6 @@ func (c Copy) Text() (string, error) {
 	return string(text), nil
 }
 
-// SharedKey is the key under which a client shares its [Documents] with adapters.
-type SharedKey struct{}
-
 // Documents has the kept documents of one process. Its methods may be called concurrently.
 type Documents struct {
 	// ReadLastGoodFile returns the adapters' documents in the last-good file, if it is of the present source.

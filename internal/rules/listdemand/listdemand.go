@@ -12,16 +12,6 @@ type Demand struct {
 	isRaised atomic.Bool
 }
 
-// SharedKey is the key under which a client shares its [Demand] with adapters.
-type SharedKey struct{}
-
-// Of returns the demand of the process with this client of the SDK.
-func Of(client interface {
-	Shared(key any, create func() any) any
-}) *Demand {
-	return client.Shared(SharedKey{}, nil).(*Demand)
-}
-
 // Raise records that the process needs all lists from now on.
 func (d *Demand) Raise() {
 	if d != nil && !d.isRaised.Load() && !d.isRaised.Swap(true) {

@@ -30,7 +30,6 @@ import (
 	"dubbo.apache.org/dubbo-go/v3/server"
 	gxtime "github.com/dubbogo/gost/time"
 
-	"github.com/bluegreen-go/bluegreen/internal/process/fatal"
 	"github.com/bluegreen-go/bluegreen/internal/test/endings"
 	"github.com/bluegreen-go/bluegreen/internal/test/login"
 	"github.com/bluegreen-go/bluegreen/registry"
@@ -189,7 +188,7 @@ func run(cfg Config) error {
 		go func() { <-graceful_shutdown.Done(); stopped <- nil }()
 	} else {
 		signal.Notify(signals, syscall.SIGTERM)
-		failed = fatal.Context(n.sdk)
+		failed = n.sdk.Process().Failure()
 	}
 	for {
 		select {

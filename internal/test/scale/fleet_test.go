@@ -127,7 +127,7 @@ func (f *train) start(service string, color sdk.Color, isNew bool, index int) *p
 			return time.Duration(delays.Float64() * float64(limit))
 		}))
 	f.must(err)
-	p := &process{c, outcome.RecorderOf(c), isNew}
+	p := &process{c, c.Process().Outcomes, isNew}
 	if !isNew {
 		p.recorder.ReceivedRequests.Add(1) // it is warm
 	}

@@ -114,7 +114,7 @@ func (b *broker) start(p *process) error {
 				topic, tag, _ := strings.Cut(send, "/")
 				trail := tracing.FromContext(ctx)
 				trail.RecordSend(topic)
-				census.Of(p.Client()).Add(census.SentTopics, topic)
+				census.Of(p.Client().Process()).Add(census.SentTopics, topic)
 				m := &message{topic: topic, tag: tag, sender: code, stamp: follower.History().Stamp(strings.Clone(trail.Text()))} // a copy, so that the ledger holds no memory of the process
 				if b.world.Delay > 0 {
 					time.AfterFunc(b.world.Delay, func() { b.send(m) })

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen"
-	"github.com/bluegreen-go/bluegreen/internal/report/outcome"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 )
@@ -91,7 +90,7 @@ func (p *process) main() (err error) {
 		return err
 	}
 	defer func() { _ = p.Stop() }() // after a failed start
-	outcome.RecorderOf(p.Client()).ClockError.Store(h.clockOffset.Load())
+	p.Client().Process().Outcomes.ClockError.Store(h.clockOffset.Load())
 	for _, work := range p.world.workloads {
 		if err := work.start(p); err != nil {
 			return err

@@ -70,7 +70,7 @@ func (p *process) serveGRPC() error {
 	if err != nil {
 		return err
 	}
-	census.Of(p.Client()).Add(census.Intended, string(census.OuterInterceptor)) // detachHandler refuses nothing
+	census.Of(p.Client().Process()).Add(census.Intended, string(census.OuterInterceptor)) // detachHandler refuses nothing
 	server := grpc.NewServer(bggrpc.ServerOptions(p, grpc.UnaryInterceptor(detachHandler))...)
 	server.RegisterService(&grpc.ServiceDesc{
 		ServiceName: grpcInterface(p.host.service), Methods: []grpc.MethodDesc{{MethodName: "Call", Handler: p.handleGRPC}, {MethodName: "Export", Handler: p.handleGRPC}},

@@ -69,7 +69,7 @@ type cachedEpoch struct {
 
 // New returns the stamper of the process to which tracer belongs.
 func New(tracer *tracing.Tracer, c Config) *Stamper {
-	return &Stamper{tracer: tracer, census: census.Of(tracer.Client()), config: c}
+	return &Stamper{tracer: tracer, census: census.Of(tracer.Client().Process()), config: c}
 }
 
 // Tracer returns the tracer that was passed to New.

@@ -18,7 +18,6 @@ import (
 	"dubbo.apache.org/dubbo-go/v3/registry"
 	gxset "github.com/dubbogo/gost/container/set"
 
-	"github.com/bluegreen-go/bluegreen/internal/process/readiness"
 	"github.com/bluegreen-go/bluegreen/internal/wait/backoff"
 	"github.com/bluegreen-go/bluegreen/internal/wait/pause"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -42,7 +41,7 @@ func (m retryingMapping) Get(url *common.URL, listener mapping.MappingListener) 
 func (m retryingMapping) blockReadinessInOutage(iface string) (unblock func()) {
 	var isUnblocked atomic.Bool
 	if !m.hasReachedNacos() {
-		readiness.Of(m.client).AddForStart(func() error {
+		m.client.Process().Readiness.AddForStart(func() error {
 			if isUnblocked.Load() {
 				return nil
 			}

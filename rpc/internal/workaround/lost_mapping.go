@@ -22,7 +22,6 @@ import (
 	"dubbo.apache.org/dubbo-go/v3/common/constant"
 	"dubbo.apache.org/dubbo-go/v3/metadata/mapping"
 
-	"github.com/bluegreen-go/bluegreen/internal/process/readiness"
 	"github.com/bluegreen-go/bluegreen/internal/wait/backoff"
 	"github.com/bluegreen-go/bluegreen/internal/wait/pause"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -57,7 +56,7 @@ func NewMapping(inner mapping.ServiceNameMapping, client *sdk.Client) mapping.Se
 		return nil
 	})
 	m := retryingMapping{inner, client, ctx, new(atomic.Pointer[error])}
-	readiness.Of(client).AddForStart(func() error {
+	client.Process().Readiness.AddForStart(func() error {
 		if err := m.refusal.Load(); err != nil {
 			return fmt.Errorf("the mapping of an interface to this application is not published: %w", *err)
 		}

@@ -9,7 +9,6 @@ import (
 	"dubbo.apache.org/dubbo-go/v3/common"
 	"dubbo.apache.org/dubbo-go/v3/metadata/mapping"
 
-	"github.com/bluegreen-go/bluegreen/internal/process/readiness"
 	"github.com/bluegreen-go/bluegreen/internal/test/sdktest"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -49,10 +48,10 @@ func TestStartingProcessIsNotReadyWhileItsMappingIsRefused(t *testing.T) {
 		m, written := NewMapping(&slowMapping{refusals: 6}, client), make(chan error)
 		go func() { written <- m.Map(common.NewURLWithOptions()) }()
 		time.Sleep(2*mappingRetryTimeout + time.Second)
-		if err := readiness.Of(client).Err(); err == nil {
+		if err := client.Process().Readiness.Err(); err == nil {
 			t.Error("the process is ready during the retries")
 		}
-		if err := errors.Join(<-written, readiness.Of(client).Err()); err != nil {
+		if err := errors.Join(<-written, client.Process().Readiness.Err()); err != nil {
 			t.Errorf("got %v after the write, want a ready process", err)
 		}
 	})

@@ -46,7 +46,7 @@ type MetadataWriter struct {
 // from now on. isInOutage reports whether the process has no connection to a registry.
 func RetryMetadataWrites(client *sdk.Client, isInOutage func() bool) *MetadataWriter {
 	ctx, cancel := context.WithCancel(context.Background())
-	w := &MetadataWriter{log: client.Logger(), ctx: ctx, cancel: cancel, isInOutage: isInOutage, admission: readiness.Of(client).NewAdmission()}
+	w := &MetadataWriter{log: client.Logger(), ctx: ctx, cancel: cancel, isInOutage: isInOutage, admission: client.Process().Readiness.NewAdmission()}
 	client.OnShutdown(stopphase.Deregister, "new metadata writes", func(context.Context) error {
 		w.isStopping.Store(true)
 		return nil
