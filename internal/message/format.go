@@ -81,6 +81,9 @@ func formatArg(verb string, arg any) (m Message) {
 	return m
 }
 
+// Is reports whether a message has the code of the format.
+func (f Format) Is(m Message) bool { return m.code == f.Code }
+
 // With returns the message of the format for a text that is already printed, and for the arguments found in it.
 func (f Format) With(text string, args []Message) Message {
 	return Message{code: f.Code, text: text, args: encodeArgs(args)}

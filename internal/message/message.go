@@ -10,14 +10,18 @@
 // Services link this package. It imports only the standard library, has no translations, and does no work at the start.
 package message
 
-import "fmt"
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
 
 // Message is a text for operators. It is immutable, and messages with the same content are equal
 // under ==. The zero Message is the empty text.
 type Message struct {
 	code string
 	text string
-	args string // JSON array of messages; a slice would not be comparable
+	args string // the result of encodeArgs; a slice would not be comparable
 }
 
 // Text returns a message without a code. It is the same in every language.
@@ -28,6 +32,20 @@ func (m Message) Code() string { return m.code }
 
 // String returns the English text.
 func (m Message) String() string { return m.text }
+
+// Strings returns the English text of each message, or nil if there is none.
+func Strings(messages []Message) (texts []string) {
+	for _, m := range messages {
+		texts = append(texts, m.text)
+	}
+	return texts
+}
+
+// SortedSet sorts messages by their English text, in place, and removes those that repeat a text.
+func SortedSet(messages []Message) []Message {
+	slices.SortStableFunc(messages, func(a, b Message) int { return strings.Compare(a.text, b.text) })
+	return slices.CompactFunc(messages, func(a, b Message) bool { return a.text == b.text })
+}
 
 // IsZero reports whether m is the zero Message.
 func (m Message) IsZero() bool { return m == Message{} }

@@ -21,5 +21,8 @@ var Because = Declare("because", "%w: %w")
 // WithDetail is for a cause that is followed by another one in parentheses.
 var WithDetail = Declare("with-detail", "%w (%w)")
 
+// WithReason is for the note of a revision: the step, and the reason that an operator has added.
+var WithReason = Declare("note.with-reason", "%s: %s")
+
 // Semicolon is the format with which [Join] joins two messages.
 var Semicolon = Declare("list", "%s; %s")

@@ -133,7 +133,7 @@ func TestChatTextShowsTheVerdictOnce(t *testing.T) {
 	long := strings.Repeat("x", 500)
 	for want, m := range map[string]Message{
 		"waits for an operator.\n" + english.lastChanceToAbort + "\nHealth: healthy": {Event: plan.NeedsPerson, Health: "healthy", IsLastChanceToAbort: true},
-		"has failed a gate.\nReason: gate health: worse: payment":                    {Event: plan.GateFailed, Why: "gate health: worse: payment", Health: "worse: payment"},
+		"has failed a gate.\nReason: gate health: worse: payment":                    {Event: plan.GateFailed, Why: "gate health: worse: payment", Health: "worse: payment", IsHealthInWhy: true},
 		"has failed a gate.\nReason: " + long + "\nHealth: y" + long:                 {Event: plan.GateFailed, Why: long, Health: "y" + long},
 	} {
 		m.Release, m.Channel = "r1", "checkout"

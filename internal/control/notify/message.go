@@ -46,6 +46,8 @@ type Message struct {
 	Actor    string `json:"actor,omitempty"`
 	// Health is the last verdict of the gate health; "" if the new code has had no traffic yet.
 	Health string `json:"health,omitempty"`
+	// IsHealthInWhy means that Why includes that verdict, so that a text for people need not repeat it.
+	IsHealthInWhy bool `json:"-"`
 	// Users counts the requests that have failed in the release; "" if none has, or if Health has that count.
 	Users string `json:"users,omitempty"`
 	// Cause names the worst operation of a release that has stopped, and its commonest status; "" if none stands out.

@@ -80,7 +80,7 @@ func (c *chatService) formatWithLimit(m Message, w *wording, most int) string {
 	if m.IsLastChanceToAbort {
 		b.WriteString("\n" + w.lastChanceToAbort)
 	}
-	if strings.Contains(m.Why, m.Health) { // the verdict is the reason
+	if m.IsHealthInWhy {
 		m.Health = ""
 	}
 	lines := [][2]string{

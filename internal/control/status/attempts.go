@@ -39,7 +39,7 @@ func (r *Report) AddAttempts(earlier []*record.Record) {
 				a.Error = c.Why.Redact(outbound.RedactURLs)
 			}
 		}
-		if strings.Contains(a.Why.String(), a.Error.String()) {
+		if a.Why.Includes(a.Error) {
 			a.Error = message.Message{}
 		}
 		for _, s := range own.Services.Rows {

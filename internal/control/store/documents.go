@@ -12,6 +12,9 @@ import (
 // are the same.
 func (s *Store) Sign(note string) sdk.PublishInfo { return s.settings.newPublishInfo(note) }
 
+// HasAuthorAndNote reports whether [Store.Sign] names an author and a reason.
+func (s *Store) HasAuthorAndNote() bool { return s.settings.Author != "" && s.settings.Note != "" }
+
 // Load returns a document that is not a channel's, or "" if it does not exist.
 func (s *Store) Load(ctx context.Context, dataID string) (string, error) {
 	return s.Documents().Load(ctx, dataID)

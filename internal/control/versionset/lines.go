@@ -160,7 +160,7 @@ const maxPublishAttempts = 10
 // them.
 func (l *Lines) Move(ctx context.Context, name string, step Step) (*line.Line, error) {
 	sign := l.store.Sign(step.description)
-	if step.needsOperator && (sign.By == "" || sign.Note == step.description) {
+	if step.needsOperator && !l.store.HasAuthorAndNote() {
 		return nil, fmt.Errorf("version sets of %s: %s: %w", name, step.description, store.ErrOperatorRequired)
 	}
 	for i := 1; ; i++ {

@@ -2,7 +2,6 @@ package render
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/bluegreen-go/bluegreen/internal/control/plan"
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
@@ -53,7 +52,7 @@ func recentEvents(t *timeline.Timeline) (last []timeline.Event) {
 		return nil
 	}
 	for _, e := range slices.Backward(t.Events[max(0, len(t.Events)-maxLogEntries):]) {
-		if e.Actor == timeline.Gate && strings.HasSuffix(t.Reason.String(), e.Detail.String()) {
+		if e.Actor == timeline.Gate && t.Reason.EndsWith(e.Detail) {
 			e.Detail = message.Message{}
 		}
 		last = append(last, e)

@@ -94,12 +94,12 @@ func (n *Notifier) lastVerdict(rec *record.Record) message.Message {
 }
 
 // describeCost returns the requests that have failed in the release; "" if none has, or if the verdict has them.
-func describeCost(t *timeline.Timeline, health string) string {
-	cost := baseline.Tally{Ended: t.Users.Requests, Failed: t.Users.Failed}.DescribeFailures().String()
-	if t.Users.Failed == 0 || strings.Contains(health, cost) {
+func describeCost(t *timeline.Timeline, health message.Message) string {
+	cost := baseline.Tally{Ended: t.Users.Requests, Failed: t.Users.Failed}.DescribeFailures()
+	if t.Users.Failed == 0 || health.Includes(cost) {
 		return ""
 	}
-	return cost
+	return cost.String()
 }
 
 // open opens the sender once, and reports whether the plan has receivers.
@@ -153,8 +153,8 @@ func (n *Notifier) Changes(ctx context.Context, rec *record.Record) {
 		t := n.timeline(ctx, rec, isLast && (c.IsLastChanceToAbort || slices.Contains(eventsForChange(c), plan.NeedsPerson)))
 		for _, m := range messages {
 			addTimeline(&m, rec, c, t)
-			m.Health = health.String()
-			m.Users = describeCost(t, m.Health)
+			m.Health, m.IsHealthInWhy = health.String(), c.Why.Includes(health)
+			m.Users = describeCost(t, health)
 			m.IsLastChanceToAbort = c.IsLastChanceToAbort
 			m.DeadLetters = rec.DeadLetterText()
 			if c.Status == record.Aborted {
@@ -223,7 +223,7 @@ func addCause(m *notify.Message, rec *record.Record) {
 
 // verdictText returns the end of a message's text: what an operator must know before the next decision.
 func verdictText(m notify.Message) (text string) {
-	if m.Health != "" && !strings.Contains(m.Why, m.Health) {
+	if m.Health != "" && !m.IsHealthInWhy {
 		text += "; health: " + m.Health
 	}
 	if m.Users != "" {

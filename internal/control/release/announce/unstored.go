@@ -86,7 +86,7 @@ func (n *Notifier) Harm(ctx context.Context, rec *record.Record, harm response.E
 		m.IsHarm = true
 		m.Actor = string(timeline.Gate)
 		t := n.timeline(ctx, rec, false)
-		m.Progress, m.Users = t.Position(), describeCost(t, "")
+		m.Progress, m.Users = t.Position(), describeCost(t, message.Message{})
 		m.Next = "find the cause; a rollback would not help, because the old code does no better"
 		if _, isUseless := rec.ReasonAgainstRollback(); !isUseless && harm.Cause != response.Outside {
 			m.Next = fmt.Sprintf("find the cause; if it is this release, run \"bluegreen %s %s\"", record.Rollback, rec.Channel)

@@ -3,7 +3,6 @@ package timeline
 import (
 	"cmp"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/control/fleet/counts"
@@ -165,7 +164,7 @@ func (a *account) addVerdict(t *Timeline, users Users) {
 	case a.isVerdictOutdated(), isInDoubt && !hasFindings:
 		return
 	case a.Health != nil && !state.Over():
-		if !strings.Contains(t.Reason.String(), a.Health.String()) {
+		if !t.Reason.Includes(a.Health.Message()) {
 			t.Verdict = a.JudgedBy.Describe(a.Health)
 		}
 		if hasFindings && a.rec.Facts.Cause == nil {
@@ -175,7 +174,7 @@ func (a *account) addVerdict(t *Timeline, users Users) {
 		isSummary := func(c record.Change) bool { return c.Status == record.Completed }
 		t.Verdict = record.LastVerdictIn(slices.DeleteFunc(slices.Clone(a.rec.Log), isSummary))
 	}
-	if strings.Contains(t.Reason.String(), t.Verdict.String()) {
+	if t.Reason.Includes(t.Verdict) {
 		t.Verdict = message.Message{}
 	}
 }

@@ -112,7 +112,7 @@ func writeEvents(out io.Writer, t *timeline.Timeline) {
 	fmt.Fprintln(out, "\nEvents")
 	log := printer.Log{Out: out}
 	for _, e := range t.Events[max(0, len(t.Events)-maxShownEvents):] {
-		if strings.HasSuffix(t.Reason.String(), e.Detail.String()) {
+		if t.Reason.EndsWith(e.Detail) {
 			e.Detail = message.Message{}
 		}
 		log.WriteEvent(e)

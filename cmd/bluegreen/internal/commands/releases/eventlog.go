@@ -2,7 +2,6 @@ package releases
 
 import (
 	"fmt"
-	"strings"
 	"sync"
 	"time"
 
@@ -12,6 +11,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/status"
 	"github.com/bluegreen-go/bluegreen/internal/control/status/timeline"
 	"github.com/bluegreen-go/bluegreen/internal/control/verdict"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 )
 
 // eventLog writes one line for each event of a release. Its methods are safe for concurrent use.
@@ -23,7 +23,7 @@ type eventLog struct {
 	lastSkippedRevision int64
 
 	mu           sync.Mutex
-	lastDetail   string
+	lastDetail   message.Message
 	areUsersHurt bool
 	gateVerdicts map[string]verdict.Verdict // the last one by step and gate; at first [verdict.Passes]
 }
@@ -38,7 +38,7 @@ func (l *eventLog) logEvent(e timeline.Event) {
 		l.areUsersHurt = e.Users == timeline.Worse
 	}
 	if !e.Detail.IsZero() {
-		l.lastDetail = e.Detail.String()
+		l.lastDetail = e.Detail
 	}
 	l.log.WriteEvent(e)
 }
@@ -90,10 +90,10 @@ func describeGate(r gates.GateResult) string {
 }
 
 // hasSaid reports whether the last event with a reason had this one.
-func (l *eventLog) hasSaid(reason string) bool {
+func (l *eventLog) hasSaid(reason message.Message) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.lastDetail != "" && strings.HasSuffix(reason, l.lastDetail)
+	return !l.lastDetail.IsZero() && reason.EndsWith(l.lastDetail)
 }
 
 func (l *eventLog) writeLine(at time.Time, actor timeline.Actor, text string) {

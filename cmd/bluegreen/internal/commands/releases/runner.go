@@ -139,7 +139,7 @@ func (r *runner) readResult(ctx context.Context, s *store.Store, rec *record.Rec
 	if b.Release.Revision != rec.Revision { // the exit code is that of the stop, whatever operators have done since
 		b = boardOfRecord(rec)
 	}
-	if r.events.hasSaid(b.Timeline.Reason.String()) {
+	if r.events.hasSaid(b.Timeline.Reason) {
 		b.Timeline.Reason = message.Message{}
 	}
 	return b
