@@ -2,6 +2,7 @@ package main
 
 import (
 	"encoding/json"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -122,6 +123,9 @@ func (d *testCLI) checkHistory() {
 	var all []status.Audited
 	if err := json.Unmarshal([]byte(d.mustRun("history checkout --diff -o json")), &all); err != nil || len(all) < 10 || all[1].Before != all[0].Document {
 		d.t.Errorf("got %d entries, %v", len(all), err)
+	}
+	if slices.ContainsFunc(all, func(e status.Audited) bool { return !e.Step.IsZero() }) {
+		d.t.Error("the output for programs has the codes of notes")
 	}
 	d.expectExit("history checkout --revision 999", exit.Failed, "revision 999 is not in the history")
 	d.expectExit("undo checkout --to-revision 3", exit.Refused, "bluegreen rollback checkout")

@@ -4,7 +4,6 @@ import (
 	"context"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/control/fleet"
@@ -65,7 +64,7 @@ func acceptanceTime(entries []documents.Entry, isActive bool) (at time.Time) {
 		}
 		wasActive := previous != nil && previous.IsActive()
 		begins := ch.IsActive() && !wasActive
-		completes := !ch.IsActive() && wasActive && !previous.Release.Back && strings.HasPrefix(e.Note, "finish")
+		completes := !ch.IsActive() && wasActive && !previous.Release.Back && noteFinish.Is(e.CodedStep())
 		if isActive && begins || !isActive && completes {
 			at = e.At
 		}

@@ -45,7 +45,7 @@ func (s *Store) publishAndArchive(ctx context.Context, ch *sdk.Channel, old stri
 	if doc.Index, err = s.Documents().RecordRevision(ctx, ch.Name, ch.Revision); err != nil {
 		return doc, textNotIndexed.NewError(ch.Name, ch.Revision, err)
 	}
-	entry := documents.Entry{Revision: doc.Revision, At: doc.Publish.At, By: doc.Publish.By, Note: doc.Publish.Note, Document: doc.Text}
+	entry := documents.Entry{Revision: doc.Revision, At: doc.Publish.At, By: doc.Publish.By, Note: doc.Publish.Note, Step: note.CodesOnly(), Document: doc.Text}
 	selectOld := func(entries []documents.Entry) []documents.Entry {
 		return selectArchivable(entries, converged, s.state.history.parse)
 	}

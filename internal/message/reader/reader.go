@@ -82,23 +82,27 @@ func Blocker(text string) message.Message {
 	return m
 }
 
-var textWithReason = message.Declare("note.with-reason", "%s: %s")
-
 // Note returns the note of a revision. The reason that an operator has added stays as it is.
 func Note(text string) message.Message {
+	step, reason := SplitNote(text)
+	if len(step.String()) == len(text) {
+		return step
+	}
+	return message.WithReason.New(step, reason)
+}
+
+// SplitNote returns the step in the note of a revision, and the reason that an operator has added. If the step is not
+// known, it is the whole note.
+func SplitNote(text string) (step message.Message, reason string) {
 	const separator = ": "
 	parts := strings.Split(text, separator)
 	for n := min(len(parts), 2); n > 0; n-- { // the name of a step has at most one separator
 		step, isKnown := notePatterns().match(strings.Join(parts[:n], separator), 0)
-		switch {
-		case !isKnown || slices.ContainsFunc(step.Args(), hasSpace): // the arguments of a step are names and numbers
-		case n == len(parts):
-			return step
-		default:
-			return textWithReason.New(step, strings.Join(parts[n:], separator))
+		if isKnown && !slices.ContainsFunc(step.Args(), hasSpace) { // the arguments of a step are names and numbers
+			return step, strings.Join(parts[n:], separator)
 		}
 	}
-	return message.Text(text)
+	return message.Text(text), ""
 }
 
 func hasSpace(m message.Message) bool { return strings.Contains(m.String(), " ") }

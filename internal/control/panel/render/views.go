@@ -37,8 +37,8 @@ func Load() (map[string]*Views, error) {
 			"t": w.Text, "time": i18n.Time, "color": w.Color, "path": url.PathEscape,
 			"message": w.Message, "translate": w.Translate, "times": i18n.WithTimes, "duration": v.formatDuration,
 			"error": message.OfError, "stored": reader.Stored, "line": w.Line,
-			"note": reader.Note, "reason": describeReason,
-			"rowid": rowID, "tab": newSelectedTab, "move": v.MoveTitle, "moveeffect": v.moveEffect, "blocked": v.blockerTitle,
+			"reason": describeReason,
+			"rowid":  rowID, "tab": newSelectedTab, "move": v.MoveTitle, "moveeffect": v.moveEffect, "blocked": v.blockerTitle,
 			"both": func() []sdk.Color { return sdk.Colors[:] }, "add": func(a, b int) int { return a + b },
 		}).ParseFS(templateFiles, "templates/*.html")
 		if err != nil {

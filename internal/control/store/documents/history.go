@@ -32,6 +32,8 @@ type Entry struct {
 	By       string    `yaml:"by" json:"by"`
 	Note     string    `yaml:"note,omitempty" json:"note,omitempty"`
 	Document string    `yaml:"document" json:"document"`
+	// Step is the beginning of Note with its code. Read it with [Entry.CodedStep].
+	Step message.Coded `yaml:"step,omitempty" json:"step,omitzero"`
 	// Unknown has the fields of later versions. An entry never changes, so they stay true.
 	Unknown map[string]any `yaml:",inline" json:",embed"`
 }

@@ -66,8 +66,9 @@ func selectRevision(channel string, all []status.Audited, revision int64) ([]sta
 func printHistory(ctx context.Context, out *printer.Printer, s *store.Store, channel string, all []status.Audited, one, compare bool) error {
 	switch {
 	case out.IsStructured():
-		if !compare {
-			for i := range all {
+		for i := range all {
+			all[i].Step = message.Coded{} // output for programs has no codes
+			if !compare {
 				all[i].Before = ""
 			}
 		}
