@@ -19,6 +19,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen"
 	"github.com/bluegreen-go/bluegreen/devstack"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -258,7 +259,7 @@ func (c *caller) awaitReady(n int) {
 func (c *caller) awaitBlockers(want ...string) {
 	c.t.Helper()
 	eventually.NoError(c.t, "the report has the blockers", func() error {
-		if got := reportOf(c.testApp); !slices.Equal(got.Blind, want) || c.Client().Converged(channel) != (len(want) == 0) {
+		if got := reportOf(c.testApp); !slices.Equal(message.Strings(got.Blind), want) || c.Client().Converged(channel) != (len(want) == 0) {
 			return fmt.Errorf("got %q, want %q", got.Blind, want)
 		}
 		return nil

@@ -159,19 +159,19 @@ func (r *dnsResolver) update() error {
 }
 
 // blockers returns the reasons why calls on the connection would not follow a channel.
-func (r *dnsResolver) blockers(ch *sdk.Channel) (blockers []string) {
+func (r *dnsResolver) blockers(ch *sdk.Channel) (blockers []sdk.Blocker) {
 	route, p := r.routeOf(r.process.client.Rules()), r.applied.Load()
 	switch {
 	case !ch.IsActive() || !ch.Has(route.service) || r.named.state.Load() == nil:
 		return nil
 	case p == nil:
-		return []string{r.host + ": the service config does not name the balancer " + balancerName}
+		return []sdk.Blocker{wiretext.NoBalancer.New(r.host, balancerName)}
 	case p.route == route && len(p.colors.liveEndpoints.All()) == 0:
 		return nil // the service has no pods, so no colour is worse than the other
 	}
 	for _, color := range sdk.Colors {
 		if route.hosts.Of(color) != "" && (p.route != route || !p.colors.readyColorsByService[route.service].Has(color)) {
-			blockers = append(blockers, wiretext.Format(wiretext.NoReadyConnection, route.service+"/"+color.String()))
+			blockers = append(blockers, wiretext.AboutInstances(wiretext.NoReadyConnection, route.service, color))
 		}
 	}
 	return blockers

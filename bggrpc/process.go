@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/registry/directory"
 	"github.com/bluegreen-go/bluegreen/internal/registry/route"
 	"github.com/bluegreen-go/bluegreen/internal/report/census"
@@ -82,15 +83,14 @@ var (
 )
 
 // Behind implements sdk.Part. It returns the colours for which a connection is not ready.
-func (p *process) Behind(ch *sdk.Channel) (blockers []string) {
+func (p *process) Behind(ch *sdk.Channel) (blockers []sdk.Blocker) {
 	for _, r := range p.activeResolvers() {
 		blockers = append(blockers, r.blockers(ch)...)
 	}
 	for r := range p.dnsResolvers.Range {
 		blockers = append(blockers, r.(*dnsResolver).blockers(ch)...)
 	}
-	slices.Sort(blockers)
-	return slices.Compact(blockers)
+	return message.SortedSet(blockers)
 }
 
 // Observe implements sdk.Observer.

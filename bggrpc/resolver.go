@@ -194,7 +194,7 @@ func (r *nacosResolver) update(instances []*instance, err error) {
 }
 
 // blockers returns the reasons why calls on the connection would not follow a channel.
-func (r *nacosResolver) blockers(ch *sdk.Channel) []string {
+func (r *nacosResolver) blockers(ch *sdk.Channel) []sdk.Blocker {
 	blockers := r.instanceList.Blind(ch)
 	v := r.instanceList.View()
 	if v == nil {
@@ -206,12 +206,12 @@ func (r *nacosResolver) blockers(ch *sdk.Channel) []string {
 			return
 		}
 		if p == nil {
-			blockers = append(blockers, r.name+": the service config does not name the balancer "+balancerName)
+			blockers = append(blockers, wiretext.NoBalancer.New(r.name, balancerName))
 			return
 		}
 		for _, c := range sdk.Colors {
 			if live.Has(c) && ch.StageOf(c) >= sdk.Registered && !p.readyColorsByService[service].Has(c) {
-				blockers = append(blockers, wiretext.Format(wiretext.NoReadyConnection, service+"/"+c.String()))
+				blockers = append(blockers, wiretext.AboutInstances(wiretext.NoReadyConnection, service, c))
 			}
 		}
 	})

@@ -143,7 +143,7 @@ type entryPart struct {
 }
 
 // Behind implements [sdk.Part]. A colour gets a share only when all entries see it.
-func (e entryPart) Behind(ch *sdk.Channel) []string { return e.peers.list.Blind(ch) }
+func (e entryPart) Behind(ch *sdk.Channel) []sdk.Blocker { return e.peers.list.Blind(ch) }
 
 // Section implements [sdk.SectionPart].
 func (e entryPart) Section() any { return hop.Entry{Port: e.port} }

@@ -241,7 +241,7 @@ type gatePart struct{ *Gate }
 var _ sdk.Worker = gatePart{}
 
 // Behind implements [sdk.Part]. It returns nil, because a gate applies new rules immediately.
-func (g gatePart) Behind(*sdk.Channel) []string { return nil }
+func (g gatePart) Behind(*sdk.Channel) []sdk.Blocker { return nil }
 
 // Work implements [sdk.Worker].
 func (g gatePart) Work(ch *sdk.Channel) []sdk.Work { return []sdk.Work{g.reportWork(ch)} }

@@ -177,7 +177,7 @@ type jobPart struct{ *Job }
 var _ sdk.Worker = jobPart{}
 
 // Behind implements [sdk.Part]. It returns nil, because the gate applies new rules immediately.
-func (p jobPart) Behind(*sdk.Channel) []string { return nil }
+func (p jobPart) Behind(*sdk.Channel) []sdk.Blocker { return nil }
 
 // Work implements [sdk.Worker]. A shard counts as running as soon as the process tries to claim it.
 func (p jobPart) Work(ch *sdk.Channel) []sdk.Work {

@@ -106,11 +106,11 @@ func (f *Follower) isCurrent() bool { return !f.lastRead.IsZero() && f.rejection
 
 // blockers returns the entry for the process's report if the process does not know the current
 // history.
-func (f *Follower) blockers() (blind []string) {
+func (f *Follower) blockers() (blind []sdk.Blocker) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if !f.isCurrent() {
-		blind = append(blind, wiretext.MigrationHistoryNotLoaded)
+		blind = append(blind, wiretext.MigrationHistoryNotLoaded.New())
 	}
 	return blind
 }

@@ -16,7 +16,7 @@ var (
 )
 
 // Behind implements [sdk.Part].
-func (p runnerPart) Behind(ch *sdk.Channel) []string { return p.blockers(ch) }
+func (p runnerPart) Behind(ch *sdk.Channel) []sdk.Blocker { return p.blockers(ch) }
 
 // Work implements [sdk.Worker]. The groups are not drained while the process is a member of one of
 // them or is about to join one: only a member that has left has confirmed or returned all messages
@@ -64,7 +64,7 @@ func (p runnerPart) Section() any {
 type followerPart struct{ *Follower }
 
 // Behind implements [sdk.Part]. It returns nil: consumers report a missing history, see [runnerPart].
-func (followerPart) Behind(*sdk.Channel) []string { return nil }
+func (followerPart) Behind(*sdk.Channel) []sdk.Blocker { return nil }
 
 // Section implements [sdk.SectionPart].
 func (f followerPart) Section() any {

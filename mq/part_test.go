@@ -7,6 +7,7 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -95,7 +96,7 @@ func TestGroupWithoutAnyTopicBlocksNoStep(t *testing.T) {
 		for want, topics := range map[string][]string{"": {"late"}, "mq: stock not joined, no broker": {"late", "orders"}} {
 			r := Run(client, Follow(client), "stock", topics, driver)
 			synctest.Wait()
-			if got := r.blockers(client.Rules().Channel("a")); strings.Join(got, ", ") != want {
+			if got := r.blockers(client.Rules().Channel("a")); strings.Join(message.Strings(got), ", ") != want {
 				t.Errorf("%q: got the blockers %q, want %q", topics, got, want)
 			}
 			if got := r.inventory().Groups["stock"].Topics; !got["late"].IsMissing || got["orders"].IsMissing {

@@ -6,11 +6,11 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/process/stopphase"
 	"github.com/bluegreen-go/bluegreen/internal/report/inventory"
 	"github.com/bluegreen-go/bluegreen/internal/report/wiretext"
@@ -330,7 +330,7 @@ func (r *Runner) join(p *groupState) error {
 }
 
 // blockers implements Behind of [sdk.Part].
-func (r *Runner) blockers(ch *sdk.Channel) (blind []string) {
+func (r *Runner) blockers(ch *sdk.Channel) (blind []sdk.Blocker) {
 	if !ch.Has(r.localCaller().Service) {
 		return nil
 	}
@@ -344,14 +344,14 @@ func (r *Runner) blockers(ch *sdk.Channel) (blind []string) {
 		switch joined, wants := p.member != nil, r.mustJoinGroup(p); {
 		case wants && (r.skipsCatchUp.Load() || hasNothingToRead || isDrained):
 		case wants && (!joined || p.inTransition):
-			blind = append(blind, wiretext.Format(wiretext.GroupNotJoined, p.name))
+			blind = append(blind, wiretext.GroupNotJoined.New(p.name))
 			if !joined && p.err != nil {
-				blind = append(blind, strings.Join(strings.Fields(p.err.Error()), " "))
+				blind = append(blind, message.OfError(p.err).InOneLine())
 			}
 		case wants && r.isCatchingUp(p.member):
-			blind = append(blind, wiretext.Format(wiretext.BroadcastsBehind, p.name))
+			blind = append(blind, wiretext.BroadcastsBehind.New(p.name))
 		case !wants && (joined || p.inTransition):
-			blind = append(blind, wiretext.Format(wiretext.GroupNotLeft, p.name))
+			blind = append(blind, wiretext.GroupNotLeft.New(p.name))
 		}
 	}
 	return blind

@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/report/wiretext"
 	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/internal/wait/pause"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -241,7 +242,7 @@ func TestRunnerStaysWithoutReplacement(t *testing.T) {
 			t.Error("blue has left although nobody runs its groups")
 		}
 		blind := s.clients[sdk.Blue].State().Channels[0].Blind
-		if want := []string{"mq: stock not left", "mq: stock__blue not left"}; !slices.Equal(blind, want) {
+		if want := []sdk.Blocker{wiretext.GroupNotLeft.New("stock"), wiretext.GroupNotLeft.New("stock__blue")}; !slices.Equal(blind, want) {
 			t.Errorf("behind %v, want %v", blind, want)
 		}
 		s.shutDown(s.clients[sdk.Blue])
@@ -381,7 +382,7 @@ func TestRunnerReportsABrokenHistory(t *testing.T) {
 		if err := r.Ready(ctx); !errors.Is(err, ErrHistory) {
 			t.Errorf("got %v, want %v", err, ErrHistory)
 		}
-		if blind := client.State().Channels[0].Blind; !slices.Contains(blind, "mq: history of handovers") {
+		if blind := client.State().Channels[0].Blind; !slices.Contains(blind, wiretext.MigrationHistoryNotLoaded.New()) {
 			t.Errorf("blind to %q", blind)
 		}
 		w.source.Put(catalog.Migrations, "")

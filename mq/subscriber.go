@@ -79,7 +79,7 @@ type subscriberPart struct {
 }
 
 // Behind implements [sdk.Part].
-func (subscriberPart) Behind(*sdk.Channel) []string { return nil }
+func (subscriberPart) Behind(*sdk.Channel) []sdk.Blocker { return nil }
 
 // Section implements [sdk.SectionPart].
 func (p subscriberPart) Section() any {

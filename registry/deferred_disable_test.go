@@ -7,6 +7,7 @@ import (
 
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
 
+	"github.com/bluegreen-go/bluegreen/internal/report/wiretext"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -114,7 +115,7 @@ func TestDeferredDisableIsCancelledWhenRulesRevert(t *testing.T) {
 		writes := b.fake.writeCount()
 		b.publish(channelWithShares(0, 1, sdk.Out, sdk.Full))
 		b.advanceClock(time.Minute)
-		if got, _ := stateOf(b); len(got.Blind) != 1 || got.Blind[0] != "registry: held" {
+		if got, _ := stateOf(b); len(got.Blind) != 1 || got.Blind[0] != wiretext.RegistryDeferred.New() {
 			t.Fatalf("blind %q, want held", got.Blind)
 		}
 		b.publish(channelWithShares(1, 1, sdk.Full, sdk.Full)) // the rules from before

@@ -102,7 +102,7 @@ func TestOnlyEditsWithoutEffectAreDeleted(t *testing.T) {
 					b.publish(channelWithShares(share, 4, sdk.Full, sdk.Full))
 					b.advanceClock(30 * time.Second)
 				}
-				if state, _ := stateOf(b); slices.Contains(state.Blind, wiretext.RegistryDeletingEdit) != (c.wantRequests > 0) {
+				if state, _ := stateOf(b); slices.Contains(state.Blind, wiretext.RegistryDeletingEdit.New()) != (c.wantRequests > 0) {
 					b.t.Errorf("got the blockers %q, want the deletion among them: %t", state.Blind, c.wantRequests > 0)
 				}
 				b.advanceClock(editExpiryDelay + 10*time.Second)

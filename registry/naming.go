@@ -98,7 +98,7 @@ func Decorate(inner naming_client.INamingClient, client *sdk.Client, opts ...Opt
 	}
 	n.startSavingLists(ctx)
 	n.unsubscribe = client.Subscribe(func(*sdk.Rules) { n.wake.Notify(); n.saver.changed.Notify() })
-	client.AddPart("registry", sdk.PartFunc(func(ch *sdk.Channel) []string { return append(n.blockers(ch), n.subs.pendingBlockers()...) }))
+	client.AddPart("registry", sdk.PartFunc(func(ch *sdk.Channel) []sdk.Blocker { return append(n.blockers(ch), n.subs.pendingBlockers()...) }))
 	client.Process().Readiness.Add(n.checkReadiness)
 	client.Process().Readiness.AddForStart(n.checkFirstLists)
 	client.OnShutdown(stopphase.Deregister, "registry", n.Shutdown)
@@ -330,7 +330,7 @@ func (n *Naming) deregister(ctx context.Context, r *record) error {
 
 // blockers implements sdk.Part. It reports records that are not yet in the state that the rules
 // require.
-func (n *Naming) blockers(ch *sdk.Channel) []string {
+func (n *Naming) blockers(ch *sdk.Channel) []sdk.Blocker {
 	if !ch.Has(n.id.Service) {
 		return nil
 	}
@@ -343,13 +343,13 @@ func (n *Naming) blockers(ch *sdk.Channel) []string {
 	for _, r := range n.records {
 		switch {
 		case r.isDisableDeferred:
-			return []string{wiretext.RegistryDeferred}
+			return []sdk.Blocker{wiretext.RegistryDeferred.New()}
 		case !r.isConfirmed || r.sentState != want || n.isAwaitingProviders.Load():
-			return append([]string{wiretext.RegistryPending}, refusalBlockers(r.writeErr)...)
+			return append([]sdk.Blocker{wiretext.RegistryPending.New()}, refusalBlockers(r.writeErr)...)
 		case r.edits.isBeingDeleted():
-			return []string{wiretext.RegistryOverridden, wiretext.RegistryDeletingEdit}
+			return []sdk.Blocker{wiretext.RegistryOverridden.New(), wiretext.RegistryDeletingEdit.New()}
 		case r.driftDescription != "":
-			return []string{wiretext.RegistryOverridden}
+			return []sdk.Blocker{wiretext.RegistryOverridden.New()}
 		}
 	}
 	return nil

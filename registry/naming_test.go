@@ -9,6 +9,7 @@ import (
 
 	"github.com/nacos-group/nacos-sdk-go/v2/vo"
 
+	"github.com/bluegreen-go/bluegreen/internal/report/wiretext"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -151,7 +152,7 @@ func TestLastLiveColorIsNeverDisabled(t *testing.T) {
 		if s := b.naming.Status(); len(s.Records) != 1 || !s.Records[0].Held {
 			t.Errorf("status %+v, want one held record", s)
 		}
-		if got, _ := stateOf(b); len(got.Blind) != 1 || got.Blind[0] != "registry: held" {
+		if got, _ := stateOf(b); len(got.Blind) != 1 || got.Blind[0] != wiretext.RegistryDeferred.New() {
 			t.Errorf("blind %q, want held", got.Blind)
 		}
 		b.fake.set(func(f *fakeNaming) { f.otherClientInstances[service] = greenInstances() })
@@ -253,7 +254,7 @@ func TestReconcileRepairsOnceThenReports(t *testing.T) {
 		if s := b.naming.Status(); s.Records[0].Drift == "" {
 			t.Error("the console edit is not reported")
 		}
-		if got, _ := stateOf(b); len(got.Blind) != 1 || got.Blind[0] != "registry: overridden" {
+		if got, _ := stateOf(b); len(got.Blind) != 1 || got.Blind[0] != wiretext.RegistryOverridden.New() {
 			t.Errorf("blind %q, want overridden", got.Blind)
 		}
 		b.fake.set(func(f *fakeNaming) { delete(f.consoleWeights, service) })

@@ -11,6 +11,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/refusal"
 	"github.com/bluegreen-go/bluegreen/internal/report/wiretext"
+	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 // explainRefusal makes a refusal final if the instance shows its reason. A client of another version of
@@ -115,14 +116,14 @@ func (n *Naming) checkReadiness() error {
 }
 
 // refusalBlockers returns the blocker that names the cause of a refusal, and none for other errors.
-func refusalBlockers(err error) []string {
+func refusalBlockers(err error) []sdk.Blocker {
 	switch cause := refusal.CauseOf(err); {
 	case cause == refusal.Throttled:
-		return []string{wiretext.RegistryThrottled}
+		return []sdk.Blocker{wiretext.RegistryThrottled.New()}
 	case cause == refusal.LoginIncomplete:
-		return []string{wiretext.RegistryLoginIncomplete}
+		return []sdk.Blocker{wiretext.RegistryLoginIncomplete.New()}
 	case cause.Class() != refusal.None:
-		return []string{wiretext.RegistryRefused}
+		return []sdk.Blocker{wiretext.RegistryRefused.New()}
 	}
 	return nil
 }

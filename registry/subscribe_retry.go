@@ -1,14 +1,15 @@
 package registry
 
 import (
-	"slices"
 	"time"
 
 	"github.com/nacos-group/nacos-sdk-go/v2/vo"
 
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/refusal"
 	"github.com/bluegreen-go/bluegreen/internal/report/wiretext"
 	"github.com/bluegreen-go/bluegreen/internal/wait/backoff"
+	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 var (
@@ -101,15 +102,14 @@ func (s *subscriptions) has(param *vo.SubscribeParam) bool {
 }
 
 // pendingBlockers returns a blocker for each subscription that the registry has not confirmed.
-func (s *subscriptions) pendingBlockers() (blockers []string) {
+func (s *subscriptions) pendingBlockers() (blockers []sdk.Blocker) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for param, sub := range s.byParam {
 		if err := sub.pendingErr(); err != nil {
-			blockers = append(blockers, wiretext.Format(wiretext.NotSubscribed, param.ServiceName))
+			blockers = append(blockers, wiretext.NotSubscribed.New(param.ServiceName))
 			blockers = append(blockers, refusalBlockers(err)...)
 		}
 	}
-	slices.Sort(blockers)
-	return blockers
+	return message.SortedSet(blockers)
 }

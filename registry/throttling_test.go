@@ -20,10 +20,10 @@ import (
 var errThrottled = refusal.FromAnswer(503, "Tps Flow restricted")
 
 // repeatableRefusals has the blocker for each refusal.
-var repeatableRefusals = map[*refusal.Error]string{
-	errThrottled:                    wiretext.RegistryThrottled,
-	refusal.FromLogin(0, "timeout"): wiretext.RegistryLoginIncomplete,
-	refusal.ErrUnexplained:          wiretext.RegistryRefused,
+var repeatableRefusals = map[*refusal.Error]sdk.Blocker{
+	errThrottled:                    wiretext.RegistryThrottled.New(),
+	refusal.FromLogin(0, "timeout"): wiretext.RegistryLoginIncomplete.New(),
+	refusal.ErrUnexplained:          wiretext.RegistryRefused.New(),
 }
 
 // refusingNaming is a connected client whose server refuses registrations and subscriptions.
@@ -117,7 +117,7 @@ func TestServingProcessStaysReadyWhileThrottled(t *testing.T) {
 		b.subscribeToStock()
 		b.advanceClock(time.Minute)
 		b.wantReady()
-		if got, _ := stateOf(b); !slices.Contains(got.Blind, wiretext.RegistryThrottled) {
+		if got, _ := stateOf(b); !slices.Contains(got.Blind, wiretext.RegistryThrottled.New()) {
 			t.Errorf("got the blockers %q, want the rate limit", got.Blind)
 		}
 	})

@@ -14,6 +14,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen"
 	"github.com/bluegreen-go/bluegreen/devstack"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/report/inventory"
 	"github.com/bluegreen-go/bluegreen/internal/test/dubbotest"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
@@ -61,7 +62,7 @@ func TestRegistryThatInstallLacksIsReported(t *testing.T) {
 				}
 			}
 			eventually.True(t, "the process blocks a release", func() bool {
-				return strings.Contains(strings.Join(n.State().Channels[0].Blind, " "), "registry: not owned")
+				return strings.Contains(strings.Join(message.Strings(n.State().Channels[0].Blind), " "), "registry: not owned")
 			})
 			caller := dubbotest.Start(t, gateway)
 			wantWarning(t, caller, "reads its providers past the SDK", "Install got")

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/report/inventory"
 	"github.com/bluegreen-go/bluegreen/internal/test/dubbotest"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
@@ -29,7 +30,7 @@ func TestServerWithoutItsPortIsNotRegistered(t *testing.T) {
 	eventually.True(t, "the error is the blocker", func() bool {
 		report := n.State()
 		c, _ := report.Of("checkout")
-		return slices.ContainsFunc(c.Blind, func(text string) bool { return strings.Contains(text, "address already in use") })
+		return slices.ContainsFunc(message.Strings(c.Blind), func(text string) bool { return strings.Contains(text, "address already in use") })
 	})
 	if services := w.nacosServer.Services("DEFAULT_GROUP"); len(services) > 0 {
 		t.Errorf("got the records %q, want none", services)

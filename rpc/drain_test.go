@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/devstack"
+	"github.com/bluegreen-go/bluegreen/internal/report/wiretext"
 	"github.com/bluegreen-go/bluegreen/internal/test/dubbotest"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/internal/test/tier"
@@ -52,7 +53,7 @@ func TestOutdatedRulesAndListsSendNoCallToADrainedColour(t *testing.T) {
 	eventually.True(t, "blue payment is enabled", func() bool { _, ok := w.listedWeight(bluePayment); return ok })
 	eventually.True(t, "blue order reports that it lacks blue payment", func() bool {
 		state := blueOrder.State().Channels[0]
-		return state.Revision == 2 && state.Converged != 2 && slices.Contains(state.Blind, "payment/blue")
+		return state.Revision == 2 && state.Converged != 2 && slices.Contains(state.Blind, wiretext.NoInstance.New("payment/blue"))
 	})
 	wantSticky(t, gateway.Call("x.order", "x.payment", 40, 4))
 	w.nacosServer.HoldPushes(nil)
@@ -87,7 +88,9 @@ func TestCallsAfterACrossing(t *testing.T) {
 		w.publish(activeChannel("checkout", 2, 1, 0, "order", "payment", "stock"))
 		w.awaitConverged(2, gateway, blue)
 		blueStock.Kill()
-		eventually.True(t, "blue order lacks blue stock", func() bool { return slices.Contains(blue.State().Channels[0].Blind, "stock/blue") })
+		eventually.True(t, "blue order lacks blue stock", func() bool {
+			return slices.Contains(blue.State().Channels[0].Blind, wiretext.NoInstance.New("stock/blue"))
+		})
 		got := gateway.Call("x.order", "x.stock;@after(20;x.payment);x.payment", 40, 4)
 		for tree := range got.Replies {
 			if strings.Count(tree, "/green/") != 1 || !strings.Contains(tree, "stock/green") {

@@ -24,6 +24,7 @@ import (
 	"dubbo.apache.org/dubbo-go/v3/protocol/protocolwrapper"
 	_ "dubbo.apache.org/dubbo-go/v3/proxy/proxy_factory" // programs that import rpc may rely on its default factory
 
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/process/stopphase"
 	"github.com/bluegreen-go/bluegreen/internal/report/inventory"
 	"github.com/bluegreen-go/bluegreen/internal/report/wiretext"
@@ -291,16 +292,16 @@ func (in *Installed) checkApplicationName(application, service string) {
 }
 
 // blockers implements sdk.Part for the routers and for the control of registrations.
-func (in *Installed) blockers(ch *sdk.Channel) []string {
+func (in *Installed) blockers(ch *sdk.Channel) []sdk.Blocker {
 	blind := in.routers.blockers(ch, in.areListsVerified)
 	if !ch.Has(in.tracer.Client().Identity().Service) {
 		return blind
 	}
 	if err := in.registrations.listeners.Failure(); err != nil {
-		return append(blind, err.Error())
+		return append(blind, message.OfError(err))
 	}
 	if in.Verify() != nil {
-		blind = append(blind, wiretext.RegistryNotOwned)
+		blind = append(blind, wiretext.RegistryNotOwned.New())
 	}
 	return blind
 }

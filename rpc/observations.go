@@ -23,15 +23,15 @@ const recheckDelay = 5 * time.Second
 //
 // compared reports whether the known instances of an interface and a service were equal to those in
 // the registry at the given time or later.
-func (f *routerFactory) blockers(ch *sdk.Channel, compared func(iface, service string, since time.Time) bool) []string {
+func (f *routerFactory) blockers(ch *sdk.Channel, compared func(iface, service string, since time.Time) bool) []sdk.Blocker {
 	f.mu.Lock()
 	list := f.registryRouters
 	f.mu.Unlock()
 	var asked []*colorRouter
 	var lists []*route.List[base.Invoker]
 	var ifaces []string
-	var partial []bool     // in application mode, dubbo-go omits instances whose metadata it could not fetch
-	var exclusive []string // of the lists of interfaces that only one colour has
+	var partial []bool          // in application mode, dubbo-go omits instances whose metadata it could not fetch
+	var exclusive []sdk.Blocker // of the lists of interfaces that only one colour has
 	for _, r := range list {
 		iface, byApplication := r.url.Service(), r.url.Protocol == constant.ServiceRegistryProtocol
 		name := interfaceName(r.url.SubURL)
@@ -111,7 +111,7 @@ type adapterPart struct{ adapter *Installed }
 var _ sdk.Observer = adapterPart{}
 
 // Behind implements sdk.Part.
-func (p adapterPart) Behind(ch *sdk.Channel) []string { return p.adapter.blockers(ch) }
+func (p adapterPart) Behind(ch *sdk.Channel) []sdk.Blocker { return p.adapter.blockers(ch) }
 
 // Observe implements sdk.Observer.
 func (p adapterPart) Observe() sdk.Sights { return p.adapter.routers.observations() }

@@ -125,7 +125,7 @@ func TestLatePushIsIgnored(t *testing.T) {
 func (w *testClient) withRunLoopBlocked(f func()) {
 	done := make(chan struct{})
 	defer close(done)
-	w.client.AddPart("busy", PartFunc(func(*Channel) []string { <-done; return nil }))
+	w.client.AddPart("busy", PartFunc(func(*Channel) []Blocker { <-done; return nil }))
 	synctest.Wait()
 	f()
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/report/wiretext"
 	"github.com/bluegreen-go/bluegreen/internal/wait/pause"
 )
@@ -60,7 +61,7 @@ func (c *Client) checkConvergence() {
 	}
 }
 
-func (c *Client) collectBlockers(parts []namedPart, ch *Channel) (blind []string) {
+func (c *Client) collectBlockers(parts []namedPart, ch *Channel) (blind []Blocker) {
 	for _, p := range parts {
 		answered := false
 		c.callSafely("part "+p.name, func() {
@@ -68,12 +69,11 @@ func (c *Client) collectBlockers(parts []namedPart, ch *Channel) (blind []string
 			answered = true
 		})
 		if !answered {
-			blind = append(blind, wiretext.Format(wiretext.PartPanicked, p.name))
+			blind = append(blind, wiretext.PartPanicked.New(p.name))
 		}
 	}
 	blind = slices.DeleteFunc(blind, ch.isWaivedAbsence)
-	slices.Sort(blind)
-	return slices.Compact(blind)
+	return message.SortedSet(blind)
 }
 
 // Converged reports whether all parts of this process follow the channel at the revision of the
@@ -131,7 +131,7 @@ func (c *Client) buildReport() (Report, []string) {
 func (c *Client) buildReportFor(rules *Rules) (Report, []string) {
 	r := Report{Identity: c.id, At: time.Now(), Origin: rules.Origin(), Index: rules.Index().Revision, FollowsReporting: true, SDK: Version}
 	for _, p := range rules.Problems() {
-		r.Problems = append(r.Problems, p.String())
+		r.Problems = append(r.Problems, p.Message())
 	}
 	for name, rev := range rules.Index().Channels {
 		if ch := rules.Channel(name); ch == nil || ch.Revision < rev {

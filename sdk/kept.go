@@ -84,7 +84,7 @@ func (c *Client) addLostDocuments(r *Report) (changeKeys []string) {
 		r.Sections[kept.Section] = append(r.Sections[kept.Section], data)
 		changeKeys = append(changeKeys, fmt.Sprint(doc.ID, " ", doc.Revision))
 		if doc.ID != catalog.Index && !strings.HasPrefix(doc.ID, catalog.Channel) {
-			r.Problems = append(r.Problems, message.About.New(doc.ID, textKept.New(doc.Revision)).String())
+			r.Problems = append(r.Problems, message.About.New(doc.ID, textKept.New(doc.Revision)))
 		}
 	}
 	return changeKeys

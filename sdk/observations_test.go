@@ -14,7 +14,7 @@ type fakeObserver struct {
 	observations Sights
 }
 
-func (p *fakeObserver) Behind(*Channel) []string { return nil }
+func (p *fakeObserver) Behind(*Channel) []Blocker { return nil }
 
 func (p *fakeObserver) Observe() Sights {
 	p.mu.Lock()

@@ -4,6 +4,8 @@ import (
 	"context"
 	"encoding/json"
 	"time"
+
+	"github.com/bluegreen-go/bluegreen/internal/message"
 )
 
 // Report is the state of a process that the SDK sends to control: the agent report. Control uses
@@ -14,12 +16,12 @@ type Report struct {
 	Seq      int64  // increases with each report of the same process
 	At       time.Time
 	Origin   Origin
-	Index    int64           // revision of the index that the process follows, including all its channels
-	Channels []ChannelReport // the active ones, and recently changed ones
-	Problems []string        // errors in the rules that the process has read, shortened
-	Caps     []string        // names of the running adapters: rpc, mq, job
-	Leaving  bool            // shutting down; the process does not count as missing later
-	Sights                   // of services that a channel names, active or not
+	Index    int64             // revision of the index that the process follows, including all its channels
+	Channels []ChannelReport   // the active ones, and recently changed ones
+	Problems []message.Message // errors in the rules that the process has read, shortened
+	Caps     []string          // names of the running adapters: rpc, mq, job
+	Leaving  bool              // shutting down; the process does not count as missing later
+	Sights                     // of services that a channel names, active or not
 	Messages Messages
 	Lines    []LineReport // sorted by name
 	InLanes  []string     // closing lanes with in-flight requests in this process, sorted by name
@@ -53,7 +55,7 @@ type ChannelReport struct {
 	Revision  int64  // of the rules that the process has
 	Hash      string // short hash of the document as read
 	Converged int64  // the revision that all parts of the process follow and see
-	Blind     []string
+	Blind     []Blocker
 	InFlight  PerColor[int64]
 	Starts    PerColor[int64] // since the process started
 	// Undecided is the revision at which the process last received a request from a caller that
@@ -127,13 +129,16 @@ type Reporter interface {
 	Close(ctx context.Context) error
 }
 
+// Blocker is a reason why a process has not converged. It has a code, and encodes as its English text.
+type Blocker = message.Message
+
 // Part is a component of this process that follows the rules, such as its registration, its
 // routers, its consumers or its jobs.
 type Part interface {
-	// Behind returns the names of everything that does not follow the channel's rules yet, or that
+	// Behind returns a blocker for everything that does not follow the channel's rules yet, or that
 	// the part cannot see, such as "payment/blue". It returns nil if everything follows. The
 	// client calls Behind from one goroutine. Behind must not block, and must not call the Client.
-	Behind(ch *Channel) []string
+	Behind(ch *Channel) []Blocker
 }
 
 // Observer is a [Part] that also observes other processes.
@@ -145,7 +150,7 @@ type Observer interface {
 }
 
 // PartFunc is an adapter that makes a function a [Part].
-type PartFunc func(ch *Channel) []string
+type PartFunc func(ch *Channel) []Blocker
 
 // Behind calls f.
-func (f PartFunc) Behind(ch *Channel) []string { return f(ch) }
+func (f PartFunc) Behind(ch *Channel) []Blocker { return f(ch) }

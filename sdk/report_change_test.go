@@ -14,7 +14,7 @@ func TestReportWhileRulesChange(t *testing.T) {
 			want[rev] = hashDocument(document(t, channel(withRevision(rev))))
 		}
 		asked := 0
-		w.client.AddPart("peek", PartFunc(func(ch *Channel) []string {
+		w.client.AddPart("peek", PartFunc(func(ch *Channel) []Blocker {
 			state := w.client.State()
 			if is, ok := state.Of("shop"); !ok || is.Hash != want[is.Revision] {
 				t.Errorf("while revision %d is asked for: %+v, want one of %v", ch.Revision, is, want)

@@ -7,6 +7,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/bluegreen-go/bluegreen/internal/report/wiretext"
 )
 
 func withPublishTime(at time.Time) func(*Channel) { return func(c *Channel) { c.Publish.At = at } }
@@ -25,9 +27,9 @@ func TestRecentlyChangedIdleChannels(t *testing.T) {
 		w, r := newTestClient(t, append(channels, channel(mail), channel(makeIdle, withName("own", "order")))...), &recordingReporter{}
 		c := w.start(WithReporter(r))
 		defer w.stop()
-		c.AddPart("rpc", PartFunc(func(ch *Channel) []string {
+		c.AddPart("rpc", PartFunc(func(ch *Channel) []Blocker {
 			if ch.Name == "b0" {
-				return []string{"s0/blue"}
+				return []Blocker{wiretext.NoInstance.New("s0/blue")}
 			}
 			return nil
 		}))

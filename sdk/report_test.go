@@ -8,6 +8,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/bluegreen-go/bluegreen/internal/message"
 )
 
 // recordingReporter is a Reporter that stores all reports.
@@ -59,17 +61,20 @@ func (c *recordingReporter) last(t *testing.T) (Report, ChannelReport) {
 // blockingPart is a part whose Behind result is set by the test.
 type blockingPart struct {
 	mu       sync.Mutex
-	blockers []string
+	blockers []Blocker
 }
 
 func (p *blockingPart) set(c *Client, blind ...string) {
 	p.mu.Lock()
-	p.blockers = blind
+	p.blockers = nil
+	for _, text := range blind {
+		p.blockers = append(p.blockers, message.Text(text))
+	}
 	p.mu.Unlock()
 	c.Recheck()
 }
 
-func (p *blockingPart) Behind(*Channel) []string {
+func (p *blockingPart) Behind(*Channel) []Blocker {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.blockers
@@ -164,7 +169,7 @@ func TestReportShowsBlockersThenConvergence(t *testing.T) {
 		time.Sleep(1)
 		w.wantReportCount(r, before, 1)
 		got, shop := r.last(t)
-		if shop.Converged != 0 || shop.Revision != 6 || got.Index != 0 || !slices.Equal(shop.Blind, []string{"payment/blue", "payment/green"}) {
+		if shop.Converged != 0 || shop.Revision != 6 || got.Index != 0 || !slices.Equal(message.Strings(shop.Blind), []string{"payment/blue", "payment/green"}) {
 			t.Errorf("report %+v of index %d, want blind, sorted, each once", shop, got.Index)
 		}
 		p.set(w.client)
@@ -257,7 +262,7 @@ func TestChangingBlockersAreReportedOncePerMinute(t *testing.T) {
 		}
 		time.Sleep(2 * time.Minute)
 		synctest.Wait()
-		if _, shop := r.last(t); !slices.Equal(shop.Blind, []string{"599ns"}) {
+		if _, shop := r.last(t); !slices.Equal(message.Strings(shop.Blind), []string{"599ns"}) {
 			t.Errorf("the last report says %v, want the last state", shop.Blind)
 		}
 		before = r.reportCount()
@@ -277,7 +282,7 @@ func TestUnconvergedProcessReportsEachRevision(t *testing.T) {
 			w.publish(channel(withRevision(rev)))
 			time.Sleep(10 * time.Second)
 			w.wantReportCount(r, before, 1)
-			if _, shop := r.last(t); shop.Revision != rev || !slices.Equal(shop.Blind, []string{"registry: overridden"}) {
+			if _, shop := r.last(t); shop.Revision != rev || !slices.Equal(message.Strings(shop.Blind), []string{"registry: overridden"}) {
 				t.Errorf("the last report says %+v, want revision %d and what keeps it", shop, rev)
 			}
 		}
@@ -368,7 +373,7 @@ func TestReporterErrorsAreRetried(t *testing.T) {
 		time.Sleep(time.Second)
 		w.wantReportCount(r, before, 1)
 		got, shop := r.last(t)
-		if !slices.Equal(shop.Blind, []string{"payment/blue"}) || got.Seq != int64(before)+1 {
+		if !slices.Equal(message.Strings(shop.Blind), []string{"payment/blue"}) || got.Seq != int64(before)+1 {
 			t.Errorf("report %d: %+v, want the next number and blind", got.Seq, shop)
 		}
 	})
@@ -378,7 +383,7 @@ func TestTwoPartsAndOneThatPanics(t *testing.T) {
 	withReportingClient(t, 0, func(t *testing.T, w *testClient, r *recordingReporter, p *blockingPart) {
 		broken := true
 		var mu sync.Mutex
-		w.client.AddPart("mq", PartFunc(func(ch *Channel) []string {
+		w.client.AddPart("mq", PartFunc(func(ch *Channel) []Blocker {
 			mu.Lock()
 			defer mu.Unlock()
 			if broken {
@@ -389,7 +394,7 @@ func TestTwoPartsAndOneThatPanics(t *testing.T) {
 		p.set(w.client, "payment/blue")
 		synctest.Wait()
 		got, shop := r.last(t)
-		if want := []string{"mq: panicked", "payment/blue"}; !slices.Equal(shop.Blind, want) || !slices.Equal(got.Caps, []string{"rpc", "mq"}) {
+		if want := []string{"mq: panicked", "payment/blue"}; !slices.Equal(message.Strings(shop.Blind), want) || !slices.Equal(got.Caps, []string{"rpc", "mq"}) {
 			t.Errorf("blind %v, caps %v, want %v", shop.Blind, got.Caps, want)
 		}
 		if w.client.Stats().Panics == 0 {
@@ -430,7 +435,7 @@ func TestIndexIsFollowedOnlyWithAllChannels(t *testing.T) {
 func TestAddedAdapterIsReported(t *testing.T) {
 	withReportingClient(t, 0, func(t *testing.T, w *testClient, r *recordingReporter, _ *blockingPart) {
 		before := r.reportCount()
-		w.client.AddPart("job", PartFunc(func(*Channel) []string { return nil }))
+		w.client.AddPart("job", PartFunc(func(*Channel) []Blocker { return nil }))
 		w.wantReportCount(r, before, 1)
 		if got, _ := r.last(t); !slices.Equal(got.Caps, []string{"rpc", "job"}) {
 			t.Errorf("caps %v, want rpc and job", got.Caps)

@@ -65,11 +65,14 @@ type Problem struct {
 }
 
 // String returns the problem as one readable line.
-func (p Problem) String() string {
+func (p Problem) String() string { return p.Message().String() }
+
+// Message returns the text of [Problem.String] in the form that the panel translates.
+func (p Problem) Message() message.Message {
 	if p.Channel == "" {
-		return message.AboutIndex.New(p.Err).String()
+		return message.AboutIndex.New(p.Err)
 	}
-	return message.AboutChannel.New(p.Channel, p.Err).String()
+	return message.AboutChannel.New(p.Channel, p.Err)
 }
 
 // NewRules builds a snapshot from the index and the channels. The order of the channels does not

@@ -22,7 +22,7 @@ type SectionPart interface {
 type SectionFunc func() any
 
 // Behind implements [Part]. It returns nil.
-func (SectionFunc) Behind(*Channel) []string { return nil }
+func (SectionFunc) Behind(*Channel) []Blocker { return nil }
 
 // Section implements [SectionPart]. It calls f.
 func (f SectionFunc) Section() any { return f() }
@@ -58,8 +58,8 @@ func (c *Client) addSections(r *Report, parts []namedPart) (changeKeys []string)
 		c.callSafely("part "+p.name, func() {
 			key, err := r.addSection(p.name, s.Section())
 			if err != nil {
-				key = textSectionOmitted.New(p.name, err).String()
-				r.Problems = append(r.Problems, key)
+				problem := textSectionOmitted.New(p.name, err)
+				key, r.Problems = problem.String(), append(r.Problems, problem)
 			}
 			changeKeys = append(changeKeys, key)
 		})

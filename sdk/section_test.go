@@ -7,13 +7,15 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/bluegreen-go/bluegreen/internal/message"
 )
 
 // sectionPart is an adapter that package sdk does not know.
 type sectionPart struct{ value atomic.Pointer[any] }
 
-func (*sectionPart) Behind(*Channel) []string { return nil }
-func (p *sectionPart) Section() any           { return *p.value.Load() }
+func (*sectionPart) Behind(*Channel) []Blocker { return nil }
+func (p *sectionPart) Section() any            { return *p.value.Load() }
 
 type cacheSection struct{ Generation, Hits int }
 
@@ -47,7 +49,7 @@ func TestSectionsAreReported(t *testing.T) {
 			w.wantReportCount(r, before, tt.reports)
 			last, _ := r.last(t)
 			got, err := ReadSections[cacheSection](&last, "cache")
-			if err != nil || !slices.Equal(got, tt.want) || strings.Join(last.Problems, "") != tt.problem {
+			if err != nil || !slices.Equal(got, tt.want) || strings.Join(message.Strings(last.Problems), "") != tt.problem {
 				t.Errorf("step %d: got %v, %v, problems %q, want %v, %q", i, got, err, last.Problems, tt.want, tt.problem)
 			}
 			if _, err := ReadSections[string](&last, "cache"); (err != nil) != (len(tt.want) > 0) {

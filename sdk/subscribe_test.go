@@ -137,7 +137,7 @@ func TestSubscribeConcurrentSafe(t *testing.T) {
 				c.Recheck()
 				_ = c.State()
 				_ = c.Converged("shop")
-				c.AddPart("x", PartFunc(func(*Channel) []string { return nil }))
+				c.AddPart("x", PartFunc(func(*Channel) []Blocker { return nil }))
 				cancel()
 			}
 		})

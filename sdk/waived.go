@@ -2,7 +2,6 @@ package sdk
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/bluegreen-go/bluegreen/internal/report/wiretext"
 )
@@ -13,12 +12,9 @@ func (c *Channel) IsWaived(service string, color Color) bool {
 }
 
 // isWaivedAbsence reports whether a blocker only says that a waived service has no usable instance.
-func (c *Channel) isWaivedAbsence(blocker string) bool {
-	if names, ok := wiretext.Match(wiretext.NoReadyConnection, blocker); ok {
-		blocker = names[0]
-	}
-	return slices.ContainsFunc(Colors[:], func(color Color) bool {
-		service, ok := strings.CutSuffix(blocker, "/"+color.String())
+func (c *Channel) isWaivedAbsence(blocker Blocker) bool {
+	return !wiretext.StillListed.Is(blocker) && slices.ContainsFunc(Colors[:], func(color Color) bool {
+		service, ok := wiretext.ServiceOf(blocker, color)
 		return ok && c.IsWaived(service, color)
 	})
 }

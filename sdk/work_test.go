@@ -13,7 +13,7 @@ type scheduler struct {
 	work []Work
 }
 
-func (s *scheduler) Behind(*Channel) []string { return nil }
+func (s *scheduler) Behind(*Channel) []Blocker { return nil }
 
 func (s *scheduler) Work(*Channel) []Work {
 	s.mu.Lock()

@@ -29,7 +29,7 @@ func (t *Tracer) ownChannel() (*sdk.Channel, sdk.Color) {
 type socketsPart struct{ tracer *Tracer }
 
 // Behind implements [sdk.Part]. The client calls it after each change of a channel, and the connections block nothing.
-func (p socketsPart) Behind(*sdk.Channel) []string {
+func (p socketsPart) Behind(*sdk.Channel) []sdk.Blocker {
 	p.tracer.scheduleClosing()
 	return nil
 }

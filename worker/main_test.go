@@ -12,6 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/test/leakcheck"
 	"github.com/bluegreen-go/bluegreen/internal/test/sdktest"
 	"github.com/bluegreen-go/bluegreen/internal/wait/pause"
@@ -59,7 +60,7 @@ func (testApp) OnNacos(func(nacos.Config) error) {}
 func (a testApp) report() (sdk.Work, string) {
 	synctest.Wait()
 	of, _ := new(a.State()).Of("shop")
-	return of.Work[0], strings.Join(of.Blind, ", ")
+	return of.Work[0], strings.Join(message.Strings(of.Blind), ", ")
 }
 
 func must(t testing.TB, err error) {

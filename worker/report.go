@@ -20,7 +20,7 @@ const (
 // status contains the parts of a report whose change the client must hear of.
 type status struct {
 	state         string
-	blocker       string // a format of package wiretext; "": none
+	blocker       sdk.Blocker // zero: none
 	hasMemberList bool
 }
 
@@ -47,31 +47,31 @@ func (r *runner) state() string {
 
 // blocker returns why the next step of the release must wait. A loop that fails is no reason: the verdict decides on
 // it. The caller holds r.mu.
-func (r *runner) blocker() string {
+func (r *runner) blocker() sdk.Blocker {
 	ch, color := activeChannel(r.client.Rules(), r.self), r.self.Color
 	if ch == nil || r.isStopping || ch.IsWithdrawn(color) {
-		return ""
+		return sdk.Blocker{}
 	}
 	newCode, part := ch.RampOf(sdk.KindMQ, r.self.Service, r.group)
 	switch {
 	case r.isRefresh && awaitsFirstShare(ch, color) && (r.current == nil || !r.current.hasSucceeded):
 		isUrgent := ch.Release.Back || ch.IsWaived(r.self.Service, color.Other())
 		if !isUrgent || r.wantedSince.IsZero() || time.Since(r.wantedSince) < hangLimit {
-			return wiretext.WorkerNotRefreshed
+			return wiretext.WorkerNotRefreshed.New(r.group)
 		}
 	case r.isWanted():
 	case ch.DrainedColor() == color && ch.StageOf(color) <= sdk.Registered && len(r.calls) > 0:
-		return wiretext.WorkerNotStopped
+		return wiretext.WorkerNotStopped.New(r.group)
 	case newCode == color && part > 0 && !r.peers.isKnown():
-		return wiretext.WorkerNotListed
+		return wiretext.WorkerNotListed.New(r.group)
 	}
-	return ""
+	return sdk.Blocker{}
 }
 
 // Behind implements [sdk.Part].
-func (r *runner) Behind(ch *sdk.Channel) []string {
-	if format := r.status().blocker; format != "" && ch.IsActive() && ch.Has(r.self.Service) {
-		return []string{wiretext.Format(format, r.group)}
+func (r *runner) Behind(ch *sdk.Channel) []sdk.Blocker {
+	if blocker := r.status().blocker; !blocker.IsZero() && ch.IsActive() && ch.Has(r.self.Service) {
+		return []sdk.Blocker{blocker}
 	}
 	return nil
 }

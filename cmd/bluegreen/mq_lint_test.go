@@ -17,7 +17,7 @@ type fakeSubscriber struct {
 	topics []string
 }
 
-func (fakeSubscriber) Behind(*sdk.Channel) []string { return nil }
+func (fakeSubscriber) Behind(*sdk.Channel) []sdk.Blocker { return nil }
 
 func (s fakeSubscriber) Section() any {
 	return sdk.Messages{Consumers: []sdk.Consumer{{Group: s.group, Topics: s.topics}}}

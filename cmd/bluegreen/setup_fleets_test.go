@@ -14,12 +14,14 @@ import (
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/exit"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/jobstatus"
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/process/libversion"
 	"github.com/bluegreen-go/bluegreen/internal/registry/presence"
 	"github.com/bluegreen-go/bluegreen/internal/report/census"
 	"github.com/bluegreen-go/bluegreen/internal/report/instancelist"
 	"github.com/bluegreen-go/bluegreen/internal/report/inventory"
 	"github.com/bluegreen-go/bluegreen/internal/report/outcome"
+	"github.com/bluegreen-go/bluegreen/internal/report/wiretext"
 	"github.com/bluegreen-go/bluegreen/internal/request/lostcontext"
 	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/job"
@@ -85,7 +87,7 @@ var faultyFleets = map[string]faultyFleet{
 				Intervals: []outcome.Interval{{From: slot, To: slot + 1, Ended: 70}},
 			}
 			h := outcome.History{CompleteUntil: time.Now(), Streams: []outcome.Stream{calls}}
-			r.Channels[0].Blind, r.Channels[0].Outcomes = []string{"payment/green"}, h.Text()
+			r.Channels[0].Blind, r.Channels[0].Outcomes = []sdk.Blocker{wiretext.NoInstance.New("payment/green")}, h.Text()
 		})
 	}},
 	"wrong-version": {needsRelease: true, blocker: `outdated has version "v9"`, plant: func(f *testFleet) { f.start("order", sdk.Green, "v9") }},
@@ -99,7 +101,7 @@ var faultyFleets = map[string]faultyFleet{
 	"other-rules":   {needsRelease: true, plant: func(f *testFleet) { f.edit("gateway", func(r *sdk.Report) { r.Channels[0].Hash = "other" }) }},
 	"not-converged": {needsRelease: true, plant: func(f *testFleet) { f.edit("gateway", func(r *sdk.Report) { r.Channels[0].Converged = 1 }) }},
 	"process-problem": {plant: func(f *testFleet) {
-		f.edit("gateway", func(r *sdk.Report) { r.Problems = []string{"the index is invalid"} })
+		f.edit("gateway", func(r *sdk.Report) { r.Problems = []message.Message{message.Text("the index is invalid")} })
 	}},
 	"revoked-certificate": {needsRelease: true, plant: func(f *testFleet) {
 		f.edit("order/blue", func(r *sdk.Report) { r.Channels[0].Starts.Blue++ })

@@ -15,6 +15,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/devstack/rocketmq"
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
 	"github.com/bluegreen-go/bluegreen/internal/report/inventory"
+	"github.com/bluegreen-go/bluegreen/internal/report/wiretext"
 	"github.com/bluegreen-go/bluegreen/internal/rocketmq/handover"
 	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
@@ -90,7 +91,7 @@ func TestOpenWaitsForBroadcasts(t *testing.T) {
 	go func() { _, err := f.operator.Open(t.Context(), "a", sdk.Blue); opened <- err }()
 	eventually.True(t, "blue names the blocker", func() bool {
 		state, _ := new(f.clients[1].State()).Of("a")
-		return slices.Contains(state.Blind, "mq: stock has not caught up on its broadcasts")
+		return slices.Contains(state.Blind, wiretext.BroadcastsBehind.New("stock"))
 	})
 	close(proceed)
 	must(t, eventually.Received(t, "the end of open", opened))

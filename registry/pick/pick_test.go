@@ -22,6 +22,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"github.com/bluegreen-go/bluegreen/internal/report/wiretext"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/internal/test/leakcheck"
 	"github.com/bluegreen-go/bluegreen/internal/test/namingmodel"
@@ -291,7 +292,7 @@ func (status fixedStatusTransport) RoundTrip(*http.Request) (*http.Response, err
 func TestReportsInvisibleColors(t *testing.T) {
 	f := clientListing(instance("green", 1, "green", 100))
 	s, client := setup(t, f, checkoutChannel(1, 1))
-	if got := s.instanceList.Blind(client.Rules().Channel("checkout")); len(got) != 1 || got[0] != "order/blue" {
+	if got := s.instanceList.Blind(client.Rules().Channel("checkout")); len(got) != 1 || got[0] != wiretext.NoInstance.New("order/blue") {
 		t.Errorf("blind to %v, want order/blue", got)
 	}
 	f.Conn.Registry.Put("order", instance("blue", 1, "blue", 100), instance("green", 1, "green", 100))

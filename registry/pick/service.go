@@ -89,7 +89,7 @@ type servicePart struct{ *Service }
 var _ sdk.Observer = servicePart{}
 
 // Behind implements sdk.Part.
-func (p servicePart) Behind(ch *sdk.Channel) []string { return p.instanceList.Blind(ch) }
+func (p servicePart) Behind(ch *sdk.Channel) []sdk.Blocker { return p.instanceList.Blind(ch) }
 
 // Observe implements sdk.Observer.
 func (p servicePart) Observe() (seen sdk.Sights) {

@@ -14,6 +14,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/report/wiretext"
 	"github.com/bluegreen-go/bluegreen/internal/test/leakcheck"
 	"github.com/bluegreen-go/bluegreen/internal/test/sdktest"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -106,7 +107,7 @@ func TestState(t *testing.T) {
 	if err := client.WaitLoaded(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	client.AddPart("rpc", sdk.PartFunc(func(*sdk.Channel) []string { return []string{"payment/blue"} }))
+	client.AddPart("rpc", sdk.PartFunc(func(*sdk.Channel) []sdk.Blocker { return []sdk.Blocker{wiretext.NoInstance.New("payment/blue")} }))
 	client.Activity().Counter("checkout").Begin(sdk.Green)
 	server := httptest.NewServer(http.StripPrefix("/bluegreen", health.Handler(client)))
 	defer server.Close()

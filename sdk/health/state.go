@@ -3,6 +3,7 @@ package health
 import (
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -85,7 +86,7 @@ func StateOf(client *sdk.Client) State {
 			Host: r.Identity.Host, PID: r.Identity.PID, Boot: r.Identity.Boot, Start: r.Identity.Start,
 		},
 		At: r.At, Ready: ready, Origin: r.Origin.String(), Index: r.Index, Leaving: r.Leaving,
-		Adapters: nonNilList(r.Caps), Problems: nonNilList(r.Problems), Channels: []Channel{},
+		Adapters: nonNilList(r.Caps), Problems: nonNilList(message.Strings(r.Problems)), Channels: []Channel{},
 		Source: toLink(links.Source), Empty: links.Empty, Reporter: toLink(links.Reporter),
 		Stats: Stats{
 			Applied: stats.Applied, Refused: stats.Refused, Reports: stats.Reports,
@@ -95,7 +96,7 @@ func StateOf(client *sdk.Client) State {
 	for _, c := range r.Channels {
 		out := Channel{
 			Name: c.Channel, Revision: c.Revision, Hash: c.Hash, Converged: c.Converged == c.Revision,
-			Blind: nonNilList(c.Blind), InFlight: c.InFlight, Starts: c.Starts,
+			Blind: nonNilList(message.Strings(c.Blind)), InFlight: c.InFlight, Starts: c.Starts,
 		}
 		if ch := rules.Channel(c.Channel); ch != nil && ch.Revision == c.Revision {
 			out.State, out.Share, out.Stage, out.Member = ch.State, ch.Share, ch.Stage, ch.Has(r.Identity.Service)

@@ -138,7 +138,7 @@ func (f *Follower) rejectNewUnits() {
 type followerPart struct{ follower *Follower }
 
 // Behind implements [sdk.Part]. A line never delays the convergence of a channel.
-func (followerPart) Behind(*sdk.Channel) []string { return nil }
+func (followerPart) Behind(*sdk.Channel) []sdk.Blocker { return nil }
 
 // Section implements [sdk.SectionPart].
 func (p followerPart) Section() any {

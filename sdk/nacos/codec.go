@@ -59,6 +59,8 @@ type wireReport struct {
 
 	FollowsReporting bool   `json:"f,omitempty"`
 	SDK              string `json:"sv,omitempty"`
+
+	ProblemCodes []wireCode `json:"pc,omitempty"`
 }
 
 // wireMessages contains all consumers without a limit: a consumer group migration would miss an
@@ -117,6 +119,8 @@ type wireChannel struct {
 
 	StrayInFlight colorPair `json:"si,omitzero"`
 	StrayStarts   colorPair `json:"ss,omitzero"`
+
+	BlindCodes []wireCode `json:"bc,omitempty"`
 }
 
 // wireLoad contains rates with one decimal.
@@ -171,11 +175,13 @@ func marshal(r *sdk.Report) (string, error) {
 	w := wireReport{
 		Version: wireVersion, Service: id.Service, Color: string(color), Lane: truncateText(id.Lane), Release: truncateText(id.Version), Host: truncateText(id.Host),
 		PID: id.PID, Boot: id.Boot, Start: toUnixMillis(id.Start), Seq: r.Seq, At: toUnixMillis(r.At), Origin: r.Origin, Index: r.Index,
-		Problems: truncateList(r.Problems), Caps: r.Caps, Leaving: r.Leaving, InLanes: truncateList(r.InLanes),
+		Caps: r.Caps, Leaving: r.Leaving, InLanes: truncateList(r.InLanes),
 	}
+	w.Problems, w.ProblemCodes = toWireTexts(r.Problems)
 	for _, c := range r.Channels {
+		blind, blindCodes := toWireTexts(c.Blind)
 		w.Channels = append(w.Channels, wireChannel{
-			Name: c.Channel, Revision: c.Revision, Hash: truncateText(c.Hash), Converged: c.Converged, Blind: truncateList(c.Blind),
+			Name: c.Channel, Revision: c.Revision, Hash: truncateText(c.Hash), Converged: c.Converged, Blind: blind, BlindCodes: blindCodes,
 			InFlight: toColorPair(c.InFlight), Starts: toColorPair(c.Starts), Work: toWireWork(c.Work), Load: toWireLoad(c.Load), Undecided: c.Undecided, IsBraking: c.IsBraking,
 			Outcomes: c.Outcomes, Totals: c.Totals, Tasks: truncateList(c.Tasks), TaskStarts: c.TaskStarts, StrayInFlight: toColorPair(c.StrayInFlight), StrayStarts: toColorPair(c.StrayStarts),
 		})
@@ -215,11 +221,11 @@ func unmarshal(text string) (sdk.Report, error) {
 		Identity: sdk.Identity{
 			Service: w.Service, Color: color, Lane: w.Lane, Version: w.Release, Host: w.Host, PID: w.PID, Boot: w.Boot, Start: fromUnixMillis(w.Start),
 		},
-		Seq: w.Seq, At: fromUnixMillis(w.At), Origin: w.Origin, Index: w.Index, Problems: w.Problems, Caps: w.Caps, Leaving: w.Leaving, InLanes: w.InLanes,
+		Seq: w.Seq, At: fromUnixMillis(w.At), Origin: w.Origin, Index: w.Index, Problems: fromWireTexts(w.Problems, w.ProblemCodes), Caps: w.Caps, Leaving: w.Leaving, InLanes: w.InLanes,
 	}
 	for _, c := range w.Channels {
 		r.Channels = append(r.Channels, sdk.ChannelReport{
-			Channel: c.Name, Revision: c.Revision, Hash: c.Hash, Converged: c.Converged, Blind: c.Blind,
+			Channel: c.Name, Revision: c.Revision, Hash: c.Hash, Converged: c.Converged, Blind: fromWireTexts(c.Blind, c.BlindCodes),
 			InFlight: c.InFlight.perColor(), Starts: c.Starts.perColor(), Work: fromWireWork(c.Work), Load: c.Load.load(), Undecided: c.Undecided, IsBraking: c.IsBraking,
 			Outcomes: c.Outcomes, Totals: c.Totals, Tasks: c.Tasks, TaskStarts: c.TaskStarts, StrayInFlight: c.StrayInFlight.perColor(), StrayStarts: c.StrayStarts.perColor(),
 		})

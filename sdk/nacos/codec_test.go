@@ -16,6 +16,7 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
 	"pgregory.net/rapid"
 
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/test/property"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -59,14 +60,14 @@ func drawReport(t *rapid.T) sdk.Report {
 		},
 		Seq: rapid.Int64Range(0, 1<<62).Draw(t, "seq"), At: fromUnixMillis(rapid.Int64Range(0, 1<<41).Draw(t, "at")),
 		Origin: sdk.Origin(rapid.IntRange(0, 3).Draw(t, "origin")), Index: rapid.Int64().Draw(t, "index"),
-		Problems: drawList(t, "problems"), Caps: drawList(t, "caps"), Leaving: rapid.Bool().Draw(t, "leaving"),
+		Problems: drawMessages(t, "problems"), Caps: drawList(t, "caps"), Leaving: rapid.Bool().Draw(t, "leaving"),
 		Traffic: float64(rapid.IntRange(0, 1e8).Draw(t, "traffic")) / 100,
 		SDK:     rapid.SampledFrom([]string{"", "0.10.0"}).Draw(t, "sdk"),
 	}
 	for i := range rapid.IntRange(0, 32).Draw(t, "channels") {
 		r.Channels = append(r.Channels, sdk.ChannelReport{
 			Channel: fmt.Sprint("channel-", i), Revision: rapid.Int64().Draw(t, "revision"), Hash: drawText(t, "hash"),
-			Converged: rapid.Int64().Draw(t, "converged"), Blind: drawList(t, "blind"),
+			Converged: rapid.Int64().Draw(t, "converged"), Blind: drawMessages(t, "blind"),
 			InFlight: drawCounts(t, "in flight"), Starts: drawCounts(t, "starts"), Load: drawLoad(t),
 			Outcomes: rapid.StringMatching(`[A-Za-z0-9+/]{0,60}`).Draw(t, "outcomes"), Tasks: drawList(t, "tasks"),
 			StrayInFlight: drawCounts(t, "stray in flight"), StrayStarts: drawCounts(t, "stray starts"),
@@ -134,7 +135,7 @@ func bigReport(seq int64) sdk.Report {
 	for i := range 32 {
 		c := sdk.ChannelReport{Channel: fmt.Sprint("channel-", i), Revision: 1 << 40, Converged: 1 << 40, Hash: "01234567"}
 		for j := range maxListEntries {
-			c.Blind = append(c.Blind, fmt.Sprintf("com.example.payment.service-%d/green 世界 𝄞 %d", i, j))
+			c.Blind = append(c.Blind, message.Text(fmt.Sprintf("com.example.payment.service-%d/green 世界 𝄞 %d", i, j)))
 		}
 		r.Channels = append(r.Channels, c)
 	}
@@ -168,7 +169,7 @@ func TestBigReport(t *testing.T) {
 func TestLongListsAreCut(t *testing.T) {
 	r := sdk.Report{Identity: sdk.Identity{Service: "order", Boot: "b"}}
 	for i := range 40 {
-		r.Problems = append(r.Problems, fmt.Sprint(i, strings.Repeat("世", 200)))
+		r.Problems = append(r.Problems, message.Text(fmt.Sprint(i, strings.Repeat("世", 200))))
 		r.Caps = append(r.Caps, fmt.Sprint("part ", i))
 	}
 	parts, err := encodeParts(&r)
@@ -182,10 +183,10 @@ func TestLongListsAreCut(t *testing.T) {
 	if !slices.Equal(got.Caps, r.Caps) { // a drain waits only for the kinds of work that are listed
 		t.Errorf("got the parts %q, want all of them", got.Caps)
 	}
-	if n := len(got.Problems); n != maxListEntries || got.Problems[n-1] != "and 25 more" {
+	if n := len(got.Problems); n != maxListEntries || got.Problems[n-1] != textAndMore.New(25) {
 		t.Errorf("%d problems, the last is %q, want %d and %q", n, got.Problems[n-1], maxListEntries, "and 25 more")
 	}
-	if p := got.Problems[0]; len(p) > maxTextBytes || !strings.Contains(p, "世…世") {
+	if p := got.Problems[0].String(); len(p) > maxTextBytes || !strings.Contains(p, "世…世") {
 		t.Errorf("problem of %d bytes: %q", len(p), p)
 	}
 }

@@ -30,8 +30,15 @@ const (
 // errIncompleteParts means that the parts of a process do not form one complete report.
 var errIncompleteParts = message.DeclareError("report.parts", "the report's parts are incomplete or inconsistent")
 
-// encodeParts splits a report into parts.
+// encodeParts splits a report into parts. A report that is too long with the codes of its texts goes without them.
 func encodeParts(r *sdk.Report) ([]map[string]string, error) {
+	if parts, err := splitReport(r); err == nil {
+		return parts, nil
+	}
+	return splitReport(withoutCodes(r))
+}
+
+func splitReport(r *sdk.Report) ([]map[string]string, error) {
 	text, err := marshal(r)
 	if err != nil {
 		return nil, err

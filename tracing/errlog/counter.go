@@ -22,7 +22,7 @@ type Counter struct {
 
 // NewCounter returns a counter. From now on, the process reports that it counts its log records.
 func NewCounter(client *sdk.Client) *Counter {
-	client.AddPart(partName, sdk.PartFunc(func(*sdk.Channel) []string { return nil }))
+	client.AddPart(partName, sdk.PartFunc(func(*sdk.Channel) []sdk.Blocker { return nil }))
 	return &Counter{client, client.Process().Outcomes}
 }
 

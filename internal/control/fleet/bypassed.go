@@ -2,11 +2,11 @@ package fleet
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/registry/presence"
 	"github.com/bluegreen-go/bluegreen/internal/report/outcome"
+	"github.com/bluegreen-go/bluegreen/internal/report/wiretext"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -54,9 +54,10 @@ func servicesMissedByCallers(ch *sdk.Channel, color sdk.Color, reports []sdk.Rep
 	isMissed := map[string]bool{}
 	for i := range reports {
 		c, _ := reports[i].Of(ch.Name)
-		for _, reason := range c.Blind {
-			subject, _, _ := strings.Cut(reason, " ") // service/colour in all reasons about instances
-			isMissed[subject] = true
+		for _, reason := range ReportedReasons(&c) {
+			if service, ok := wiretext.ServiceOf(reason, color); ok {
+				isMissed[ServiceColorKey(sdk.Identity{Service: service, Color: color})] = true
+			}
 		}
 		for _, key := range readColors(&reports[i], presence.FailingSection) {
 			isMissed[key] = true

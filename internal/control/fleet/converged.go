@@ -59,7 +59,7 @@ func CheckConverged(doc Document, rep *sdk.Report) (b Blocker, blocks bool) {
 	case c.Revision < doc.Revision:
 		return NewBlocker(id, KindBehind, appendProblems(msgAtRevision.New(c.Revision), rep)), true
 	case len(c.Blind) > 0:
-		return NewBlocker(id, KindBlind, append([]message.Message{describeReportedReasons(c.Blind)}, describeReportedEdit(rep)...)...), true
+		return NewBlocker(id, KindBlind, append([]message.Message{message.JoinWithCommas(ReportedReasons(&c)...)}, describeReportedEdit(rep)...)...), true
 	}
 	return NewBlocker(id, KindBehind, appendProblems(msgNotConverged.New(rep.Origin), rep)), true
 }
@@ -71,7 +71,7 @@ func appendProblems(detail message.Message, rep *sdk.Report) message.Message {
 	}
 	problems := make([]message.Message, len(rep.Problems))
 	for i, problem := range rep.Problems {
-		problems[i] = reader.Problem(problem)
+		problems[i] = reader.Reported(problem)
 	}
 	return msgWithProblems.New(detail, message.Join(problems...))
 }

@@ -1,16 +1,16 @@
 package fleet
 
 import (
-	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/message/reader"
+	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// describeReportedReasons returns one message for the reasons that a process reports for not having
-// converged. An unknown text has no code, and so stays English.
-func describeReportedReasons(texts []string) message.Message {
-	reasons := make([]message.Message, len(texts))
-	for i, text := range texts {
-		reasons[i] = reader.Blocker(text)
+// ReportedReasons returns the reasons that a process reports for not having converged. It adds the codes that an SDK up
+// to 0.10.0 does not send. An unknown text has no code, and so stays English.
+func ReportedReasons(c *sdk.ChannelReport) []sdk.Blocker {
+	reasons := make([]sdk.Blocker, len(c.Blind))
+	for i, reason := range c.Blind {
+		reasons[i] = reader.Blocker(reason)
 	}
-	return message.JoinWithCommas(reasons...)
+	return reasons
 }

@@ -1,9 +1,20 @@
 package fleet
 
 import (
-	"strings"
 	"testing"
+
+	"github.com/bluegreen-go/bluegreen/internal/message"
+	"github.com/bluegreen-go/bluegreen/internal/report/wiretext"
+	"github.com/bluegreen-go/bluegreen/sdk"
 )
+
+func reasonsOfEarlierSDK(texts ...string) []sdk.Blocker {
+	var c sdk.ChannelReport
+	for _, text := range texts {
+		c.Blind = append(c.Blind, message.Text(text))
+	}
+	return ReportedReasons(&c)
+}
 
 // The texts are spelled out, because released processes send exactly these.
 func TestReportedReasonsGetCodesAndKeepTheirText(t *testing.T) {
@@ -24,11 +35,12 @@ func TestReportedReasonsGetCodesAndKeepTheirText(t *testing.T) {
 		"order/blue still listed":            "reported.still-listed",
 		"order/blue has no ready connection": "reported.no-ready-connection",
 		"rpc: panicked":                      "reported.part-panicked",
-		"order/blue":                         "",
+		"order/blue":                         "reported.no-instance",
+		"job: a: order/blue":                 "",
 		"job: settle: a shard is pending":    "",
 		"100% of a custom part":              "",
 	} {
-		if got := describeReportedReasons([]string{text}); got.Code() != want || got.String() != text {
+		if got := reasonsOfEarlierSDK(text)[0]; got.Code() != want || got.String() != text {
 			t.Errorf("%q: got %q with code %q, want code %q", text, got, got.Code(), want)
 		}
 	}
@@ -36,8 +48,39 @@ func TestReportedReasonsGetCodesAndKeepTheirText(t *testing.T) {
 
 func TestReportedReasonsAreTranslatedOneByOne(t *testing.T) {
 	formats := map[string]string{"enumeration": "%s、%s", "reported.group-not-left": "还没有退出 %s"}
-	got, _ := describeReportedReasons(strings.Split("order/blue,mq: order not left", ",")).Translate(formats)
+	got, _ := message.JoinWithCommas(reasonsOfEarlierSDK("order/blue", "mq: order not left")...).Translate(formats)
 	if want := "order/blue、还没有退出 order"; got != want {
 		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestReportedCodesAreNotReadAgain(t *testing.T) {
+	later := message.Format{Code: "reported.later", English: "%s"}
+	rep := sdk.Report{Problems: []message.Message{later.New("document is empty")}}
+	if got := ReportedReasons(&sdk.ChannelReport{Blind: []sdk.Blocker{later.New("order/blue")}})[0]; !later.Is(got) {
+		t.Errorf("got a blocker with the code %q, want %q", got.Code(), later.Code)
+	}
+	if got := appendProblems(message.Text("behind"), &rep).Args()[1]; !later.Is(got) {
+		t.Errorf("got a problem with the code %q, want %q", got.Code(), later.Code)
+	}
+}
+
+func TestWaitForWaivedInstancesIsFoundByItsCode(t *testing.T) {
+	ch := channel()
+	ch.Waived = &sdk.PerColor[[]string]{Blue: []string{"order"}}
+	for name, tt := range map[string]struct {
+		reason sdk.Blocker
+		want   bool
+	}{
+		"other words":        {wiretext.StillListed.With("still there", []message.Message{message.Text("order/blue")}), true},
+		"a report of 0.10.0": {message.Text("order/blue still listed"), true},
+		"the other colour":   {wiretext.StillListed.New("order/green"), false},
+		"another code":       {wiretext.WorkerNotStopped.New("order/blue"), false},
+		"no arguments":       {wiretext.StillListed.With("order/blue", nil), false},
+	} {
+		rep := sdk.Report{Channels: []sdk.ChannelReport{{Channel: ch.Name, Revision: ch.Revision, Blind: []sdk.Blocker{tt.reason}}}}
+		if got := waitsOnlyForWaived(ch, &rep); got != tt.want {
+			t.Errorf("%s: got %t, want %t", name, got, tt.want)
+		}
 	}
 }

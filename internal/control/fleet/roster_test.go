@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/report/wiretext"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -113,7 +114,7 @@ func TestCheckConvergedNamesWhyAProcessBlocks(t *testing.T) {
 		{"converged", active, is(sdk.ChannelReport{Revision: 7, Hash: "aa", Converged: 7}), ""},
 		{"ahead", active, is(sdk.ChannelReport{Revision: 8, Hash: "bb", Converged: 8}), ""},
 		{"older", active, is(sdk.ChannelReport{Revision: 6, Hash: "bb", Converged: 6}), KindBehind},
-		{"blind", active, is(sdk.ChannelReport{Revision: 7, Hash: "aa", Blind: []string{"payment/blue"}}), KindBlind},
+		{"blind", active, is(sdk.ChannelReport{Revision: 7, Hash: "aa", Blind: []sdk.Blocker{wiretext.NoInstance.New("payment/blue")}}), KindBlind},
 		{"not yet", active, is(sdk.ChannelReport{Revision: 7, Hash: "aa"}), KindBehind},
 		{"other content", active, is(sdk.ChannelReport{Revision: 7, Hash: "bb", Converged: 7}), KindDiffers},
 		{"does not know an active channel", active, unnamed(20), KindBehind},

@@ -6,8 +6,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/registry/presence"
 	"github.com/bluegreen-go/bluegreen/internal/report/outcome"
+	"github.com/bluegreen-go/bluegreen/internal/report/wiretext"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -67,19 +69,22 @@ func TestColourThatOneCallerAvoidsIsDown(t *testing.T) {
 func TestBypassNeedsAReasonAndFarMoreCalls(t *testing.T) {
 	const bypassed = "payment/green bypassed by its callers, which reach no working instance of it: blue got 70 of the last 100 calls, although its share is 5 %"
 	for name, c := range map[string]struct {
-		blind       string
+		blind       sdk.Blocker
 		share       int
 		blue, green int64
 		age         outcome.Slot
 		want        string
 	}{
-		"no instance":           {"payment/green", 5, 70, 30, 0, bypassed},
-		"gray rules":            {"", 5, 70, 30, 0, ""},
-		"new code is missed":    {"payment/blue", 5, 70, 30, 0, ""},
-		"a few calls":           {"payment/green", 5, 9, 0, 0, ""},
-		"a little more":         {"payment/green", 50, 600, 400, 0, ""},
-		"long ago":              {"payment/green", 5, 70, 30, 3, ""},
-		"old code has no share": {"payment/green", 100, 100, 0, 0, ""},
+		"no instance":           {wiretext.NoInstance.New("payment/green"), 5, 70, 30, 0, bypassed},
+		"a report of 0.10.0":    {message.Text("payment/green has no ready connection"), 5, 70, 30, 0, bypassed},
+		"other words":           {wiretext.NoInstance.With("no green payment", []message.Message{message.Text("payment/green")}), 5, 70, 30, 0, bypassed},
+		"another code":          {wiretext.WorkerNotStopped.New("payment/green"), 5, 70, 30, 0, ""},
+		"gray rules":            {sdk.Blocker{}, 5, 70, 30, 0, ""},
+		"new code is missed":    {wiretext.NoInstance.New("payment/blue"), 5, 70, 30, 0, ""},
+		"a few calls":           {wiretext.NoInstance.New("payment/green"), 5, 9, 0, 0, ""},
+		"a little more":         {wiretext.NoInstance.New("payment/green"), 50, 600, 400, 0, ""},
+		"long ago":              {wiretext.NoInstance.New("payment/green"), 5, 70, 30, 3, ""},
+		"old code has no share": {wiretext.NoInstance.New("payment/green"), 100, 100, 0, 0, ""},
 	} {
 		now, ch := time.Unix(1_800_000_000, 0), channel()
 		ch.Share = sdk.PerColor[int]{Blue: c.share, Green: 100 - c.share}
@@ -89,7 +94,7 @@ func TestBypassNeedsAReasonAndFarMoreCalls(t *testing.T) {
 				h.Streams = append(h.Streams, outcome.Stream{Key: key, Intervals: []outcome.Interval{{From: slot, To: slot + 1, Ended: calls}}})
 			}
 		}
-		caller := report("a", "order", sdk.Green, 1, sdk.ChannelReport{Blind: []string{c.blind}, Outcomes: h.Text()})
+		caller := report("a", "order", sdk.Green, 1, sdk.ChannelReport{Blind: []sdk.Blocker{c.blind}, Outcomes: h.Text()})
 		if got := Summarize(BypassedServiceBlockers(ch, []sdk.Report{caller})); got != c.want {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}

@@ -3,9 +3,9 @@ package fleet
 import (
 	"cmp"
 	"slices"
-	"strings"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/report/wiretext"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -43,14 +43,13 @@ func (m *Member) isBlockerWaived(ch *sdk.Channel, isGracePeriodOver bool) bool {
 // services differs from it.
 func waitsOnlyForWaived(ch *sdk.Channel, rep *sdk.Report) bool {
 	c, _ := rep.Of(ch.Name)
-	isAboutOthers := func(reason string) bool {
-		subject, _, _ := strings.Cut(reason, " ") // service/colour in all reasons about instances
+	isAboutOthers := func(reason sdk.Blocker) bool {
 		return !slices.ContainsFunc(sdk.Colors[:], func(color sdk.Color) bool {
-			service, ok := strings.CutSuffix(subject, "/"+color.String())
+			service, ok := wiretext.ServiceOf(reason, color)
 			return ok && ch.IsWaived(service, color)
 		})
 	}
-	return c.Revision == ch.Revision && len(c.Blind) > 0 && !slices.ContainsFunc(c.Blind, isAboutOthers)
+	return c.Revision == ch.Revision && len(c.Blind) > 0 && !slices.ContainsFunc(ReportedReasons(&c), isAboutOthers)
 }
 
 // WithoutWaived removes the waived processes from the members, in place.

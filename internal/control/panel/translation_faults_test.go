@@ -52,10 +52,10 @@ func TestChinesePagesTranslateProblemsOfProcesses(t *testing.T) {
 		}
 		r := newReport(doc.Channel, "", "order", sdk.Blue, 7, "")
 		r.Channels[0].Revision, r.Channels[0].Converged = 1, 1
-		r.Problems = []string{
-			"channel checkout: the document is missing; keeping revision 1",
-			"index: the document has changed without a new revision (still 3); publish it again with a higher revision",
-			"and 2 more",
+		r.Problems = []message.Message{
+			message.Text("channel checkout: the document is missing; keeping revision 1"),
+			message.Text("index: the document has changed without a new revision (still 3); publish it again with a higher revision"),
+			message.Text("and 2 more"),
 		}
 		e.memory.PutAgent(r)
 		e.awaitPoll()

@@ -29,7 +29,7 @@ func TestBlockersAreTranslated(t *testing.T) {
 			t.Fatal(err)
 		}
 		behind := newReport(doc.Channel, doc.Hash, "order", sdk.Blue, 0, "")
-		behind.Channels[0].Revision, behind.Channels[0].Converged, behind.Problems = 1, 1, []string{"<b>"}
+		behind.Channels[0].Revision, behind.Channels[0].Converged, behind.Problems = 1, 1, []message.Message{message.Text("<b>")}
 		st, err := e.store.StatusWith(t.Context(), "checkout", []sdk.Report{behind}, nil)
 		if err != nil {
 			t.Fatal(err)

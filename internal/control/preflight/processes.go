@@ -188,7 +188,7 @@ func findReportedProblems(s *Snapshot) (all []Finding) {
 		r := &s.Reports[i]
 		subject := fmt.Sprintf("%s/%s %s:%d", r.Identity.Service, r.Identity.Color, r.Identity.Host, r.Identity.PID)
 		for _, problem := range r.Problems {
-			all = append(all, Finding{Subject: subject, Text: reader.Problem(problem)})
+			all = append(all, Finding{Subject: subject, Text: reader.Reported(problem)})
 		}
 		if r.Origin != sdk.FromSource {
 			all = append(all, Finding{Subject: subject, Text: textf("the process follows rules from %s", r.Origin), Remedy: textf("check why the process cannot read the rules from Nacos")})

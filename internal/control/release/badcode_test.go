@@ -13,6 +13,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/plan"
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 	"github.com/bluegreen-go/bluegreen/internal/test/tier"
@@ -33,7 +34,7 @@ func (w *testCluster) breakProcess(key string, fault badCode) {
 	defer w.mu.Unlock()
 	client := w.clients[key]
 	if fault == codeHangs {
-		client.AddPart("hang", sdk.PartFunc(func(*sdk.Channel) []string { return []string{"hangs"} }))
+		client.AddPart("hang", sdk.PartFunc(func(*sdk.Channel) []sdk.Blocker { return []sdk.Blocker{message.Text("hangs")} }))
 		return
 	}
 	w.backend.crashedBoots.Store(client.Identity().Boot, true)

@@ -134,7 +134,7 @@ func (w *testCluster) startProcess(service string, c sdk.Color, version string) 
 	id := sdk.Identity{Service: service, Color: c, Version: version, Host: "h", PID: w.bootCount, Boot: fmt.Sprint("b", w.bootCount), Start: time.Now()}
 	client := sdktest.NewClient(w.t, id, w.backend.Memory, sdk.WithReporter(w.backend.Reporter()))
 	if w.countsErrorLogs {
-		client.AddPart(verdict.LogsPart, sdk.PartFunc(func(*sdk.Channel) []string { return nil }))
+		client.AddPart(verdict.LogsPart, sdk.PartFunc(func(*sdk.Channel) []sdk.Blocker { return nil }))
 	}
 	w.clients[service+"/"+c.String()] = client
 }

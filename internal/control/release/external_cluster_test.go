@@ -91,7 +91,7 @@ func (w *mixedCluster) startGuards() {
 		id := sdk.Identity{Service: "stock", Color: color, Version: sdk.Guarded, Host: "guard", Boot: fmt.Sprint("g", w.bootCount), Start: time.Now()}
 		client := sdktest.NewClient(w.t, id, w.backend.Memory, sdk.WithReporter(w.backend.Reporter()))
 		if w.hasOldGuard {
-			client.AddPart("guard", sdk.PartFunc(func(*sdk.Channel) []string { return nil }))
+			client.AddPart("guard", sdk.PartFunc(func(*sdk.Channel) []sdk.Blocker { return nil }))
 		} else {
 			guard.Start(client, w, guard.Config{Poll: testPollInterval})
 		}

@@ -13,7 +13,7 @@ import (
 // finishingJob has a run that an abort lets finish.
 type finishingJob struct{ hasEnded atomic.Bool }
 
-func (*finishingJob) Behind(*sdk.Channel) []string { return nil }
+func (*finishingJob) Behind(*sdk.Channel) []sdk.Blocker { return nil }
 
 func (j *finishingJob) Work(ch *sdk.Channel) []sdk.Work {
 	w := sdk.Work{Name: "settle", Drained: true, Revision: ch.Revision}

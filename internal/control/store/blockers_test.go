@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/report/wiretext"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -24,9 +25,9 @@ func TestStepsContinueWhenTheirBlockerEnds(t *testing.T) {
 		expectWait(began, err, "gateway/neutral", "missing")
 
 		opened := time.Now()
-		w.Clients["order-blue-1"].AddPart("rpc", sdk.PartFunc(func(ch *sdk.Channel) []string {
+		w.Clients["order-blue-1"].AddPart("rpc", sdk.PartFunc(func(ch *sdk.Channel) []sdk.Blocker {
 			if ch.Stage.Blue != sdk.Out && time.Since(opened) < delay {
-				return []string{"payment/blue"}
+				return []sdk.Blocker{wiretext.NoInstance.New("payment/blue")}
 			}
 			return nil
 		}))

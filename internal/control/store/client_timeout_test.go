@@ -10,8 +10,8 @@ import (
 // timeoutReportSection reports a client timeout like package rpc.
 type timeoutReportSection struct{ ClientTimeout time.Duration }
 
-func (timeoutReportSection) Behind(*sdk.Channel) []string { return nil }
-func (p timeoutReportSection) Section() any               { return p }
+func (timeoutReportSection) Behind(*sdk.Channel) []sdk.Blocker { return nil }
+func (p timeoutReportSection) Section() any                    { return p }
 
 func TestDelaysUseReportedClientTimeouts(t *testing.T) {
 	for name, tt := range map[string]struct {

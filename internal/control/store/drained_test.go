@@ -22,7 +22,7 @@ type fakeJobAdapter struct {
 	neverDrains bool // does not hand over the job when the rules require it
 }
 
-func (j *fakeJobAdapter) Behind(*sdk.Channel) []string { return nil }
+func (j *fakeJobAdapter) Behind(*sdk.Channel) []sdk.Blocker { return nil }
 
 func (j *fakeJobAdapter) Work(ch *sdk.Channel) []sdk.Work {
 	j.mu.Lock()
@@ -105,7 +105,7 @@ func TestUnreportedJobStateBlocksCertificate(t *testing.T) {
 		w.startRelease()
 		for _, c := range w.Clients {
 			if id := c.Identity(); id.Service == "order" && id.Color == sdk.Blue {
-				c.AddPart(sdk.KindJob, sdk.PartFunc(func(*sdk.Channel) []string { return nil }))
+				c.AddPart(sdk.KindJob, sdk.PartFunc(func(*sdk.Channel) []sdk.Blocker { return nil }))
 			}
 		}
 		_, err := w.newController().Close(w.ctx, "checkout", sdk.Blue)
@@ -214,7 +214,7 @@ func TestWrongRegistryBlocksRelease(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *testCluster) {
 		w.startShop()
 		for _, c := range w.Clients {
-			c.AddPart("provider", sdk.PartFunc(func(*sdk.Channel) []string { return nil }))
+			c.AddPart("provider", sdk.PartFunc(func(*sdk.Channel) []sdk.Blocker { return nil }))
 		}
 		<-time.After(time.Minute) // all have reported the adapter
 		wrong := w.newController(WithRegistry(func(context.Context, []string) (map[string][]Instance, error) { return nil, nil }))

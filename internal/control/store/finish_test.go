@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/report/wiretext"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -12,9 +13,9 @@ import (
 func TestFinishWaitsForItsOwnChannel(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *testCluster) {
 		gateway := w.startRelease()
-		w.Clients[gateway].AddPart("rpc", sdk.PartFunc(func(ch *sdk.Channel) []string {
+		w.Clients[gateway].AddPart("rpc", sdk.PartFunc(func(ch *sdk.Channel) []sdk.Blocker {
 			if ch.Name == "a" {
-				return []string{"a/blue"}
+				return []sdk.Blocker{wiretext.NoInstance.New("a/blue")}
 			}
 			return nil
 		}))

@@ -6,15 +6,16 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/report/inventory"
+	"github.com/bluegreen-go/bluegreen/internal/report/wiretext"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 // fakeConsumer joins its group at the stage consuming, unless it is stuck.
 type fakeConsumer struct{ isStuck atomic.Bool }
 
-func (c *fakeConsumer) Behind(ch *sdk.Channel) []string {
+func (c *fakeConsumer) Behind(ch *sdk.Channel) []sdk.Blocker {
 	if ch.Stage.Blue >= sdk.Consuming && c.isStuck.Load() {
-		return []string{"mq: stock__blue not joined"}
+		return []sdk.Blocker{wiretext.GroupNotJoined.New("stock__blue")}
 	}
 	return nil
 }

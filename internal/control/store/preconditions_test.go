@@ -16,7 +16,7 @@ type fakeObserver struct {
 	observations atomic.Pointer[sdk.Sights]
 }
 
-func (s *fakeObserver) Behind(*sdk.Channel) []string { return nil }
+func (s *fakeObserver) Behind(*sdk.Channel) []sdk.Blocker { return nil }
 
 func (s *fakeObserver) Observe() sdk.Sights { return *s.observations.Load() }
 

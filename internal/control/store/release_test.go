@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/control/store/transition"
+	"github.com/bluegreen-go/bluegreen/internal/report/wiretext"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -227,9 +228,9 @@ func TestBlockedCloseNamesItsBlockers(t *testing.T) {
 			w.runAfter(2*time.Second, func() { w.disconnect(gateway) })
 		}, []string{"gateway/neutral", "missing"}},
 		{"by a process that lacks instances", func(w *testCluster, gateway string) {
-			w.Clients[gateway].AddPart("rpc", sdk.PartFunc(func(ch *sdk.Channel) []string {
+			w.Clients[gateway].AddPart("rpc", sdk.PartFunc(func(ch *sdk.Channel) []sdk.Blocker {
 				if ch.Share.Blue == 0 {
-					return []string{"payment/blue"}
+					return []sdk.Blocker{wiretext.NoInstance.New("payment/blue")}
 				}
 				return nil
 			}))

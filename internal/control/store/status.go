@@ -133,7 +133,7 @@ func newProcess(doc Doc, m *fleet.Member) Process {
 	id := rep.Identity
 	return Process{
 		Identity: id, Service: id.Service, Color: id.Color, Lane: id.Lane, Version: id.Version, Host: id.Host, PID: id.PID, Boot: id.Boot,
-		Revision: c.Revision, Converged: !blocks, Blind: c.Blind, Problems: rep.Problems, Caps: rep.Caps,
+		Revision: c.Revision, Converged: !blocks, Blind: message.Strings(c.Blind), Problems: message.Strings(rep.Problems), Caps: rep.Caps,
 		InFlight: c.InFlight, Starts: c.Starts, Work: c.Work, Load: c.Load, Role: m.Role,
 	}
 }

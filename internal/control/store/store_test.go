@@ -276,7 +276,7 @@ func TestLintFindsProblemsInDocuments(t *testing.T) {
 		{"no index", func(m *Memory) { m.Put(catalog.Index, "") }, "there is no index"},
 		{"agent from its file", func(m *Memory) {
 			r := report("a", "order", sdk.Blue, 1, sdk.ChannelReport{})
-			r.Origin, r.Problems = sdk.FromFile, []string{"channel x: gone"}
+			r.Origin, r.Problems = sdk.FromFile, []message.Message{message.Text("channel x: gone")}
 			m.PutAgent(r)
 		}, "follows rules from file"},
 	}

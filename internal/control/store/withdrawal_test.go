@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/report/wiretext"
 	"github.com/bluegreen-go/bluegreen/internal/wait/pause"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -44,7 +45,7 @@ func TestAbortNeedsNothingFromTheColor(t *testing.T) {
 		{"crashes again and again", func(w *testCluster, _ string) { w.crashAgainAndAgain() }, quick, "missing"},
 		{"gone, and its caller looks for it", func(w *testCluster, gateway string) {
 			w.disconnect(blueOrder)
-			w.Clients[gateway].AddPart("rpc", sdk.PartFunc(func(*sdk.Channel) []string { return []string{"order/blue"} }))
+			w.Clients[gateway].AddPart("rpc", sdk.PartFunc(func(*sdk.Channel) []sdk.Blocker { return []sdk.Blocker{wiretext.NoInstance.New("order/blue")} }))
 		}, quick, "missing"},
 		{"still gets requests", func(w *testCluster, _ string) {
 			go func(c *sdk.Counter) {
@@ -143,7 +144,7 @@ func TestWithdrawalLastsUntilTheColorIsOpened(t *testing.T) {
 // endlessJob is a job with one run that lasts until the test ends it.
 type endlessJob struct{ runs atomic.Int64 }
 
-func (*endlessJob) Behind(*sdk.Channel) []string { return nil }
+func (*endlessJob) Behind(*sdk.Channel) []sdk.Blocker { return nil }
 
 func (j *endlessJob) Work(ch *sdk.Channel) []sdk.Work {
 	return []sdk.Work{{Name: "settle", Drained: ch.Stage.Blue < sdk.Full, Running: j.runs.Load(), Starts: 1, Revision: ch.Revision}}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/test/sdktest"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -130,7 +131,7 @@ func TestLastServerIsNotDisabled(t *testing.T) {
 		w.publish(sdk.Registered, sdk.Full)
 		w.checkServer("the only one", "settle", blue1, "ENABLED")
 		w.checkState("the only one", "settle", Held)
-		if got := w.report(); got.Converged == w.revision || !strings.Contains(strings.Join(got.Blind, ""), "settle: 10.0.0.1: the server is not disabled") {
+		if got := w.report(); got.Converged == w.revision || !strings.Contains(strings.Join(message.Strings(got.Blind), ""), "settle: 10.0.0.1: the server is not disabled") {
 			t.Errorf("the report says %+v, want it blind", got)
 		}
 		w.zk.startInstance(jobPath, green1, "1")

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/report/wiretext"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -107,7 +108,7 @@ func (f *colorFollower) desiredState() desiredState {
 }
 
 // Behind implements [sdk.Part].
-func (f *colorFollower) Behind(ch *sdk.Channel) (blind []string) {
+func (f *colorFollower) Behind(ch *sdk.Channel) (blind []sdk.Blocker) {
 	id := f.client.Identity()
 	if !ch.Has(id.Service) {
 		return nil
@@ -116,16 +117,16 @@ func (f *colorFollower) Behind(ch *sdk.Channel) (blind []string) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if !d.hasListedJobs || d.isUnreachable || d.err != nil {
-		return []string{wiretext.ElasticJobTreeNotLoaded}
+		return []sdk.Blocker{wiretext.ElasticJobTreeNotLoaded.New()}
 	}
 	for _, name := range sortedKeys(d.reconcilers) {
 		k := d.reconcilers[name]
 		if !k.hasChecked || k.desired.Of(id.Color) != now {
-			blind = append(blind, wiretext.Format(wiretext.JobPending, name))
+			blind = append(blind, wiretext.JobPending.New(name))
 			continue
 		}
 		for _, text := range k.lastEvaluation.Blockers.Of(id.Color) {
-			blind = append(blind, "job: "+name+": "+text)
+			blind = append(blind, message.Text("job: "+name+": "+text))
 		}
 	}
 	return blind

@@ -1,5 +1,6 @@
-// Package reader gives codes to English texts that arrive from another process or from a stored document: the problems
-// and blockers in a report, the note of a revision, and the errors that 0.9.0 has stored in the record of a release.
+// Package reader gives codes to English texts that arrive without them: the problems and blockers in the reports of SDKs
+// up to 0.10.0, the notes in a channel's document and in older histories, and the errors that 0.9.0 has stored in the
+// record of a release.
 //
 // It is the only reader of our own English. Within one program, pass the error or the message instead.
 //
@@ -14,6 +15,7 @@ import (
 	"sync"
 
 	"github.com/bluegreen-go/bluegreen/internal/message"
+	"github.com/bluegreen-go/bluegreen/internal/report/wiretext"
 )
 
 // declaredJSON has the formats whose texts can leave a process. The sources declare them, but no program links all of
@@ -76,10 +78,25 @@ func Stored(m message.Message) message.Message {
 	return message.Format{Code: m.Code()}.With(m.String(), args)
 }
 
-// Blocker returns a reason that a process reports for not having converged.
-func Blocker(text string) message.Message {
-	m, _ := blockerPatterns().match(text, 0)
-	return m
+// Reported is like [Problem] for a problem in a report. It reads only a problem that has no code.
+func Reported(problem message.Message) message.Message {
+	if hasCode(problem) {
+		return problem
+	}
+	return Problem(problem.String())
+}
+
+// Blocker returns a reason that a process reports for not having converged. It reads only a reason that has no code.
+func Blocker(reason message.Message) message.Message {
+	switch text := reason.String(); {
+	case hasCode(reason):
+		return reason
+	case !hasSpace(reason) && (strings.HasSuffix(text, "/blue") || strings.HasSuffix(text, "/green")):
+		return wiretext.NoInstance.New(text)
+	default:
+		m, _ := blockerPatterns().match(text, 0)
+		return m
+	}
 }
 
 // Note returns the note of a revision. The reason that an operator has added stays as it is.

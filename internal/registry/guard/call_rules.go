@@ -84,7 +84,7 @@ func (c *callRules) findOldDubbo(records []string, plans []Plan) {
 }
 
 // reconcile writes the rules during a release, and removes them between releases. It returns the blockers of the release.
-func (c *callRules) reconcile(ctx context.Context, ch *sdk.Channel) (blockers []string) {
+func (c *callRules) reconcile(ctx context.Context, ch *sdk.Channel) (blockers []sdk.Blocker) {
 	var foreign []string
 	for _, r := range c.applications {
 		c.reconcileRule(ctx, r, routedServices(ch))
@@ -92,9 +92,9 @@ func (c *callRules) reconcile(ctx context.Context, ch *sdk.Channel) (blockers []
 		switch {
 		case r.isForeign:
 			foreign = append(foreign, id)
-			blockers = append(blockers, wiretext.Format(wiretext.GuardRuleForeign, id))
+			blockers = append(blockers, wiretext.GuardRuleForeign.New(id))
 		case !r.isStored:
-			blockers = append(blockers, wiretext.Format(wiretext.GuardRuleUnwritten, id))
+			blockers = append(blockers, wiretext.GuardRuleUnwritten.New(id))
 		}
 	}
 	c.foreign = foreign

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/report/instancelist"
 	"github.com/bluegreen-go/bluegreen/internal/report/wiretext"
 	"github.com/bluegreen-go/bluegreen/internal/wait/wake"
@@ -69,8 +70,8 @@ type Guard struct {
 
 	mu               sync.Mutex // guards the following fields
 	lastAppliedState registry.State
-	lastRoutedTo     []string // the services in the last check of the rules for calls
-	pendingReasons   []string // reasons why the instances differ from applied
+	lastRoutedTo     []string      // the services in the last check of the rules for calls
+	pendingReasons   []sdk.Blocker // reasons why the instances differ from applied
 	writeCount       int64
 
 	usesRuleWeights atomic.Bool // the weights follow the rules, even while no channel is active
@@ -105,7 +106,7 @@ func Start(client *sdk.Client, reg Registry, cfg Config) *Guard {
 	ctx, cancel := context.WithCancel(context.Background())
 	g := &Guard{
 		client: client, id: id, registry: reg, cfg: cfg, log: client.Logger(), wake: wake.NewSignal(), cancel: cancel, done: make(chan struct{}),
-		pendingReasons: []string{wiretext.GuardNotChecked}, edits: map[string]*instanceEdit{}, deferredDisables: map[string]bool{}, warnedAddresses: map[string]bool{},
+		pendingReasons: []sdk.Blocker{wiretext.GuardNotChecked.New()}, edits: map[string]*instanceEdit{}, deferredDisables: map[string]bool{}, warnedAddresses: map[string]bool{},
 	}
 	g.processes.service = id.Service
 	if cfg.ColorOf == nil {
@@ -240,7 +241,7 @@ func (g *Guard) reconcile(ctx context.Context, follow bool) {
 		g.log.Warn("bluegreen: cannot list the external instances; check that Nacos answers and that this user may read the registry", "error", err)
 		g.processes.observeFailure()
 		g.reportProcesses()
-		g.recordResult(want, ch, []string{wiretext.GuardRegistryUnreadable})
+		g.recordResult(want, ch, []sdk.Blocker{wiretext.GuardRegistryUnreadable.New()})
 		return
 	}
 	want = g.addWeightsIfInUse(want, lists)
@@ -248,7 +249,7 @@ func (g *Guard) reconcile(ctx context.Context, follow bool) {
 	g.processes.observe(plans, time.Now())
 	g.callRules.findOldDubbo(records, plans)
 	g.reportProcesses()
-	var open []string
+	var open []sdk.Blocker
 	own := 0
 	seen := map[string]bool{}
 	for n, plan := range plans {
@@ -259,7 +260,7 @@ func (g *Guard) reconcile(ctx context.Context, follow bool) {
 			g.callRules.addInstance(record, s.Instance)
 			s = g.applyRelease(ch, record, s)
 			if found := g.reconcileInstance(ctx, record, s); found != "" {
-				open = append(open, "guard: "+found+" "+s.Instance.Address())
+				open = append(open, message.Text("guard: "+found+" "+s.Instance.Address()))
 			}
 		}
 		for _, address := range plan.Uncoloured {
@@ -270,7 +271,7 @@ func (g *Guard) reconcile(ctx context.Context, follow bool) {
 	g.hasReconciled = true
 	g.forgetMissingInstances(seen)
 	if own == 0 && want.Enabled && (ch == nil || ch.HasOn(g.id.Service, g.id.Color)) {
-		open = append(open, "guard: no "+g.id.Color.String()+" instance")
+		open = append(open, wiretext.GuardNoInstance.New(message.Color(g.id.Color)))
 	}
 	open = append(open, g.callRules.reconcile(ctx, ch)...)
 	g.recordResult(want, ch, open)
@@ -296,22 +297,22 @@ func (g *Guard) readInstances(ctx context.Context) (records []string, lists [][]
 }
 
 // warnAboutUncoloredInstances logs a warning for each instance without a colour, once.
-func (g *Guard) warnAboutUncoloredInstances(p Plan) (open []string) {
+func (g *Guard) warnAboutUncoloredInstances(p Plan) (open []sdk.Blocker) {
 	for _, address := range p.Uncoloured {
 		if !g.warnedAddresses[address] {
 			g.warnedAddresses[address] = true
 			g.log.Warn("bluegreen: an instance has no colour, so it is never drained", "service", g.id.Service, "instance", address)
 		}
 		if !g.cfg.AllowNeutral {
-			open = append(open, "guard: no colour "+address)
+			open = append(open, wiretext.GuardNoColor.New(address))
 		}
 	}
 	return open
 }
 
 // recordResult stores the result of a reconciliation. ch is nil between releases.
-func (g *Guard) recordResult(want registry.State, ch *sdk.Channel, open []string) {
-	slices.Sort(open)
+func (g *Guard) recordResult(want registry.State, ch *sdk.Channel, open []sdk.Blocker) {
+	open = message.SortedSet(open)
 	g.mu.Lock()
 	changed := g.lastAppliedState != want || !slices.Equal(g.lastRoutedTo, routedServices(ch)) || !slices.Equal(g.pendingReasons, open)
 	g.lastAppliedState, g.lastRoutedTo, g.pendingReasons = want, routedServices(ch), open
@@ -322,7 +323,7 @@ func (g *Guard) recordResult(want registry.State, ch *sdk.Channel, open []string
 }
 
 // blockers implements sdk.Part.
-func (g *Guard) blockers(ch *sdk.Channel) []string {
+func (g *Guard) blockers(ch *sdk.Channel) []sdk.Blocker {
 	if !ch.Has(g.id.Service) {
 		return nil
 	}
@@ -331,7 +332,7 @@ func (g *Guard) blockers(ch *sdk.Channel) []string {
 	defer g.mu.Unlock()
 	lacksRules := g.cfg.DubboRules != nil && ch.IsActive() && !slices.Equal(g.lastRoutedTo, ch.Services)
 	if !ok || g.lastAppliedState != want || lacksRules {
-		return []string{wiretext.GuardPending}
+		return []sdk.Blocker{wiretext.GuardPending.New()}
 	}
 	return g.pendingReasons
 }

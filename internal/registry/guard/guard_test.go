@@ -14,6 +14,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/internal/test/leakcheck"
 	"github.com/bluegreen-go/bluegreen/internal/test/sdktest"
@@ -170,7 +171,7 @@ func (b *testGuard) wantBlockers(what string, want ...string) {
 	b.t.Helper()
 	s := b.client.State()
 	c, _ := s.Of("checkout")
-	if !slices.Equal(c.Blind, want) {
+	if !slices.Equal(message.Strings(c.Blind), want) {
 		b.t.Errorf("%s: blind to %q, want %q", what, c.Blind, want)
 	}
 }

@@ -36,7 +36,7 @@ type serviceColor struct {
 //
 // partial contains, for each list, whether it may omit instances that the registry has. confirmed
 // reports whether a list was compared with the registry at the given time or later and was equal.
-func Blind[T comparable](ch *sdk.Channel, caller sdk.Caller, lists []*List[T], partial []bool, confirmed func(list int, service string, since time.Time) bool) (blind []string, unsure bool) {
+func Blind[T comparable](ch *sdk.Channel, caller sdk.Caller, lists []*List[T], partial []bool, confirmed func(list int, service string, since time.Time) bool) (blind []sdk.Blocker, unsure bool) {
 	seen := map[serviceColor]bool{}
 	for _, l := range lists {
 		forEachServiceColor(l.View(), func(s serviceColor) { seen[s] = true })
@@ -46,7 +46,10 @@ func Blind[T comparable](ch *sdk.Channel, caller sdk.Caller, lists []*List[T], p
 		for _, service := range ch.Services {
 			for _, color := range sdk.Colors {
 				s := serviceColor{service, color}
-				at := slices.Index(lacks, service+"/"+color.String())
+				at := slices.IndexFunc(lacks, func(b sdk.Blocker) bool {
+					lacking, ok := lackingService(b, color)
+					return ok && lacking == service
+				})
 				since := l.recordMissingColor(s, ch.StageOf(color), at >= 0, seen[s], partial[i])
 				if at < 0 || color == callerColor(ch, caller) {
 					continue

@@ -1,12 +1,12 @@
 package route
 
 import (
-	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/registry/route/view"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -59,8 +59,7 @@ func (s *testProcess) setInstanceLists(lists ...string) {
 
 func (s *testProcess) blockers() string {
 	blind, _ := Blind(s.ch, s.caller, s.lists, s.isListPartial, func(int, string, time.Time) bool { return !s.registryDiffers })
-	slices.Sort(blind)
-	return strings.Join(slices.Compact(blind), " ")
+	return strings.Join(message.Strings(message.SortedSet(blind)), " ")
 }
 
 const (

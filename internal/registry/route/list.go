@@ -3,12 +3,12 @@ package route
 import (
 	"cmp"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/registry/route/view"
+	"github.com/bluegreen-go/bluegreen/internal/report/wiretext"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -74,7 +74,7 @@ func (l *List[T]) Expect(name, defaultService string) {
 
 // Blind returns the colours of a channel that the list lacks; see [view.View.Blind]. If only one colour has
 // what the list expects, the list needs that colour from its first registration on, and never the other one.
-func (l *List[T]) Blind(ch *sdk.Channel) []string {
+func (l *List[T]) Blind(ch *sdk.Channel) []sdk.Blocker {
 	v := l.view.Load()
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -85,20 +85,29 @@ func (l *List[T]) Blind(ch *sdk.Channel) []string {
 	blind := v.Blind(ch, l.seenServices)
 	for _, color := range sdk.Colors {
 		if slices.Contains(ch.LackOf(color).Interfaces, l.name) {
-			blind = slices.DeleteFunc(blind, func(side string) bool { return strings.HasSuffix(side, "/"+color.String()) })
+			blind = slices.DeleteFunc(blind, func(b sdk.Blocker) bool {
+				_, ok := lackingService(b, color)
+				return ok
+			})
 		}
 	}
 	return blind
 }
 
+// lackingService returns the service of which a list has no instance of the colour. ok is false for other blockers.
+func lackingService(b sdk.Blocker, color sdk.Color) (service string, ok bool) {
+	service, ok = wiretext.ServiceOf(b, color)
+	return service, ok && wiretext.NoInstance.Is(b)
+}
+
 // awaitedFirstInstance is [List.Blind] for a list that has never had an instance. The caller holds l.mu.
-func (l *List[T]) awaitedFirstInstance(ch *sdk.Channel) []string {
+func (l *List[T]) awaitedFirstInstance(ch *sdk.Channel) []sdk.Blocker {
 	for _, color := range sdk.Colors {
 		lackOfOther := ch.LackOf(color.Other())
 		service := cmp.Or(lackOfOther.Providers[l.name], l.defaultService)
 		isOnlyColor := slices.Contains(lackOfOther.Services, service) || slices.Contains(lackOfOther.Interfaces, l.name)
 		if isOnlyColor && ch.HasOn(service, color) && ch.StageOf(color) >= sdk.Registered {
-			return []string{service + "/" + color.String()}
+			return []sdk.Blocker{wiretext.AboutInstances(wiretext.NoInstance, service, color)}
 		}
 	}
 	return nil

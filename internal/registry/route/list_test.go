@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -32,7 +33,7 @@ func TestListWaitsForWhatOnlyOneColourHas(t *testing.T) {
 		if c.instances != "" {
 			l.Set(strings.Fields(c.instances), classify)
 		}
-		if got := strings.Join(l.Blind(ch), " "); got != c.want {
+		if got := strings.Join(message.Strings(l.Blind(ch)), " "); got != c.want {
 			t.Errorf("%s: got blind to %q, want %q", name, got, c.want)
 		}
 	}

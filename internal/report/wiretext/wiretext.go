@@ -1,59 +1,37 @@
-// Package wiretext has the texts with which a process reports why it has not converged. Control
-// recognises them to translate them, also in the reports of older processes. They are part of the
-// wire format and must not change.
+// Package wiretext declares the blockers with which a process reports why it has not converged. A report has the code of
+// each next to its English text. Control decides by the code, and translates by it.
 package wiretext
 
-import "strings"
+import (
+	"fmt"
+	"strings"
 
-// Texts without an argument.
-const (
-	RegistryDeferred          = "registry: held"
-	RegistryPending           = "registry: pending"
-	RegistryOverridden        = "registry: overridden"
-	RegistryDeletingEdit      = "registry: Nacos deletes an old edit from its console within 70 s"
-	RegistryThrottled         = "registry: Nacos throttles requests"
-	RegistryLoginIncomplete   = "registry: Nacos has not completed the login"
-	RegistryRefused           = "registry: Nacos refuses requests; the log of the process has the reason"
-	RegistryNotOwned          = "registry: not owned"
-	GuardPending              = "guard: pending"
-	GuardNotChecked           = "guard: has not looked yet"
-	GuardRegistryUnreadable   = "guard: registry unread"
-	MigrationHistoryNotLoaded = "mq: history of handovers"
-	ElasticJobTreeNotLoaded   = "job: ElasticJob's tree unread"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 )
 
-// Texts in which %s stands for one name.
-const (
-	NotSubscribed      = "registry: not subscribed to %s"                                                    // a service
-	GroupNotJoined     = "mq: %s not joined"                                                                 // a consumer group
-	GroupNotLeft       = "mq: %s not left"                                                                   // a consumer group
-	BroadcastsBehind   = "mq: %s has not caught up on its broadcasts"                                        // a consumer group
-	WorkerNotStopped   = "%s has not stopped"                                                                // a worker
-	WorkerNotRefreshed = "%s has not succeeded yet"                                                          // a worker
-	WorkerNotListed    = "%s has not joined its member list in Nacos"                                        // a worker
-	GuardRuleForeign   = "guard: the routing rule %s has conditions of a user"                               // a rule of Dubbo
-	GuardRuleUnwritten = "guard: the routing rule %s cannot be written; the log of the guard has the reason" // a rule of Dubbo
-	JobPending         = "job: %s pending"                                                                   // a job
-	StillListed        = "%s still listed"                                                                   // service/colour
-	NoReadyConnection  = "%s has no ready connection"                                                        // service/colour
-	PartPanicked       = "%s: panicked"                                                                      // a part of the process
+// Blockers that control only shows. The others are in version0100.go.
+var (
+	NoBalancer      = message.Declare("reported.no-balancer", "%s: the service config does not name the balancer %s") // a target, and the balancer
+	GuardNoInstance = message.Declare("reported.guard-no-instance", "guard: no %v instance")                          // a colour
+	GuardNoColor    = message.Declare("reported.guard-no-color", "guard: no colour %s")                               // an address
 )
 
-// Format returns a text with its %s replaced by name.
-func Format(format, name string) string { return strings.Replace(format, "%s", name, 1) }
+// AboutInstances returns a blocker for one colour of a service. f is [NoInstance], [StillListed] or [NoReadyConnection].
+// color is an sdk.Color, which this package cannot import.
+func AboutInstances(f message.Format, service string, color fmt.Stringer) message.Message {
+	return f.New(service + "/" + color.String())
+}
 
-// Match reports whether text has the format. It returns the name, if the format has one.
-func Match(format, text string) (names []string, ok bool) {
-	prefix, suffix, hasName := strings.Cut(format, "%s")
-	if !hasName {
-		return nil, text == format
+// ServiceOf returns the service in a result of [AboutInstances]. ok is false for another colour, and for other blockers.
+func ServiceOf(blocker message.Message, color fmt.Stringer) (service string, ok bool) {
+	if !NoInstance.Is(blocker) && !StillListed.Is(blocker) && !NoReadyConnection.Is(blocker) {
+		return "", false
 	}
-	rest, hasPrefix := strings.CutPrefix(text, prefix)
-	name, hasSuffix := strings.CutSuffix(rest, suffix)
-	if !hasPrefix || !hasSuffix || name == "" || strings.Contains(name, " ") {
-		return nil, false
+	args := blocker.Args()
+	if len(args) != 1 {
+		return "", false
 	}
-	return []string{name}, true
+	return strings.CutSuffix(args[0].String(), "/"+color.String())
 }
 
 // JobFinishing is the state of a job whose runs continue after the deadline of an abort.

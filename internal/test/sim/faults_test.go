@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -73,7 +74,7 @@ type slowConsumer struct {
 }
 
 // Behind implements sdk.Part.
-func (c *slowConsumer) Behind(ch *sdk.Channel) []string {
+func (c *slowConsumer) Behind(ch *sdk.Channel) []sdk.Blocker {
 	if ch.StageOf(sdk.Blue) < sdk.Consuming || c.hasJoined.Load() {
 		return nil
 	}
@@ -83,7 +84,7 @@ func (c *slowConsumer) Behind(ch *sdk.Channel) []string {
 			c.process.client.Recheck()
 		})
 	}
-	return []string{"mq: not joined"}
+	return []sdk.Blocker{message.Text("mq: not joined")}
 }
 
 // openWithConsumers opens blue. It must not get a share before all its consumers have joined, because

@@ -156,7 +156,7 @@ func (p *process) register() {
 }
 
 // blindSpots implements sdk.Part as the routers of package rpc do.
-func (p *process) blindSpots(ch *sdk.Channel) []string {
+func (p *process) blindSpots(ch *sdk.Channel) []sdk.Blocker {
 	if p.sim.cfg.disabled.viewCheck {
 		return nil
 	}

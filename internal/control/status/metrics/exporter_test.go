@@ -208,7 +208,7 @@ func TestManualReleaseHasHealthVerdict(t *testing.T) {
 // fakeVersionSetReporter is a part of a client that reports a version set.
 type fakeVersionSetReporter sdk.LineReport
 
-func (fakeVersionSetReporter) Behind(*sdk.Channel) []string { return nil }
+func (fakeVersionSetReporter) Behind(*sdk.Channel) []sdk.Blocker { return nil }
 
 func (s fakeVersionSetReporter) Section() any { return sdk.LineReport(s) }
 

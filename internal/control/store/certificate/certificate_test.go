@@ -11,6 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/bluegreen-go/bluegreen/internal/control/fleet"
+	"github.com/bluegreen-go/bluegreen/internal/report/wiretext"
 	"github.com/bluegreen-go/bluegreen/internal/request/hop"
 	"github.com/bluegreen-go/bluegreen/internal/test/property"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -55,7 +56,7 @@ func drawCluster(t *rapid.T, doc fleet.Document) []processState {
 			ch.Revision, ch.Converged = doc.Revision-1, doc.Revision-1
 		}
 		if wrong("blind") {
-			ch.Converged, ch.Blind = doc.Revision-1, []string{"order/green"}
+			ch.Converged, ch.Blind = doc.Revision-1, []sdk.Blocker{wiretext.NoInstance.New("order/green")}
 		}
 		if wrong("other document") {
 			ch.Hash = "other"

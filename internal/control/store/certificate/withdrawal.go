@@ -2,7 +2,6 @@ package certificate
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/bluegreen-go/bluegreen/internal/control/fleet"
 	"github.com/bluegreen-go/bluegreen/internal/report/wiretext"
@@ -49,24 +48,23 @@ func CheckWithdrawalConverged(r *fleet.Roster, doc fleet.Document, color sdk.Col
 		ch.Waived, doc.Channel = new(ch.Waived.With(color, nil)), &ch
 	}
 	present, _ := r.PresentAndMissing()
-	reasons := map[string][]string{}
+	reasons := map[string][]sdk.Blocker{}
 	for _, m := range present {
 		if c, _ := m.Report.Of(doc.Name); len(c.Blind) > 0 {
-			reasons[m.Report.Identity.Boot] = c.Blind
+			reasons[m.Report.Identity.Boot] = fleet.ReportedReasons(&c)
 		}
 	}
-	isAboutOthers := func(reason string) bool {
-		subject, _, _ := strings.Cut(reason, " ") // service/colour in all reasons about instances
-		if service, ok := strings.CutSuffix(subject, "/"+color.Other().String()); ok {
+	isAboutOthers := func(reason sdk.Blocker) bool {
+		if service, ok := wiretext.ServiceOf(reason, color.Other()); ok {
 			return !doc.IsWaived(service, color.Other())
 		}
-		service, ok := strings.CutSuffix(subject, "/"+color.String())
+		service, ok := wiretext.ServiceOf(reason, color)
 		return !ok || !doc.Has(service)
 	}
 	for _, b := range r.ConvergenceBlockers(doc, need) {
 		switch {
 		case b.Kind == fleet.KindBlind && !slices.ContainsFunc(reasons[b.Boot], isAboutOthers):
-			if slices.ContainsFunc(reasons[b.Boot], isStillListed) {
+			if slices.ContainsFunc(reasons[b.Boot], wiretext.StillListed.Is) {
 				w.UntilDeadline = append(w.UntilDeadline, b)
 			}
 		case b.Color != color || !doc.Has(b.Service):
@@ -76,11 +74,6 @@ func CheckWithdrawalConverged(r *fleet.Roster, doc fleet.Document, color sdk.Col
 		}
 	}
 	return w
-}
-
-func isStillListed(reason string) bool {
-	_, ok := wiretext.Match(wiretext.StillListed, reason)
-	return ok
 }
 
 // reportsOfColor returns the current reports of the channel's processes of a colour.

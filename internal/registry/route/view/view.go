@@ -301,8 +301,8 @@ func (v *View[T]) Same(instances []T) bool {
 //
 // A service that has instances but never had one with a colour lacks nothing: it is neutral, and
 // control learns this from [sdk.Sights].
-func (v *View[T]) Blind(ch *sdk.Channel, known map[string]bool) []string {
-	var blind []string
+func (v *View[T]) Blind(ch *sdk.Channel, known map[string]bool) []sdk.Blocker {
+	var blind []sdk.Blocker
 	check := func(name string, live sdk.Live) {
 		if !ch.IsActive() || !ch.Has(name) {
 			return
@@ -310,9 +310,9 @@ func (v *View[T]) Blind(ch *sdk.Channel, known map[string]bool) []string {
 		for _, c := range sdk.Colors {
 			switch registered := ch.StageOf(c) >= sdk.Registered; {
 			case registered && !live.Has(c) && ch.HasOn(name, c):
-				blind = append(blind, name+"/"+c.String())
+				blind = append(blind, wiretext.AboutInstances(wiretext.NoInstance, name, c))
 			case !registered && live.Has(c):
-				blind = append(blind, wiretext.Format(wiretext.StillListed, name+"/"+c.String()))
+				blind = append(blind, wiretext.AboutInstances(wiretext.StillListed, name, c))
 			}
 		}
 	}

@@ -8,6 +8,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/test/property"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -113,7 +114,7 @@ func TestBlindListsMissingColors(t *testing.T) {
 		{"lost all neutral ones", "", channel("checkout", "order"), map[string]bool{"order": false}, "order/blue order/green"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			got := New(strings.Fields(c.instances), classify).Blind(c.channel, c.known)
+			got := message.Strings(New(strings.Fields(c.instances), classify).Blind(c.channel, c.known))
 			slices.Sort(got)
 			if s := strings.Join(got, " "); s != c.want {
 				t.Errorf("blind %q, want %q", s, c.want)
