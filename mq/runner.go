@@ -127,7 +127,8 @@ func Run(client *sdk.Client, follower *Follower, group string, topics []string, 
 	r.unsubscribeFuncs = append(r.unsubscribeFuncs, client.Subscribe(func(*sdk.Rules) { r.wakeGroups() }), follower.subscribe(r.wakeGroups))
 	r.addLanes()
 	r.watchers.Go(r.pollBrokers)
-	r.watchers.Go(r.watchProgress)
+	meter := progressOf(client)
+	r.watchers.Go(func() { r.watchProgress(meter) })
 	r.watchers.Go(r.watchAbandonedGroups)
 	if r.isBroadcasting {
 		r.watchers.Go(r.watchCatchUp)
@@ -138,7 +139,6 @@ func Run(client *sdk.Client, follower *Follower, group string, topics []string, 
 	if repairer, ok := driver.(GroupRepairer); ok {
 		r.watchers.Go(func() { r.repairGroups(repairer) })
 	}
-	progressOf(client) // also without a member: 0.9.0 ignores the progress of a service in which a consumer reports none
 	client.AddPart(inventory.GroupStateSection, sdk.SectionFunc(r.stateSection))
 	client.AddPart(inventory.Section, sdk.SectionFunc(inventory.Part(r.inventory))) // first: a group without it would seem to have no selectors
 	client.AddPart(sdk.KindMQ, runnerPart{r})

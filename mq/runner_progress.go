@@ -11,13 +11,13 @@ import (
 
 // watchProgress compares the positions of the members with the ends of their queues, until the runner stops. It also
 // runs between releases, less often, so that a baseline shows the queues that were stalled before.
-func (r *Runner) watchProgress() {
-	defer progressOf(r.client).SetBacklogs(r.group, nil)
+func (r *Runner) watchProgress(meter *progress.Meter) {
+	defer meter.SetBacklogs(r.group, nil)
 	var w progressWatch
 	for pause.For(r.ctx, progress.ReadInterval) {
 		isInRelease := processActiveChannel(r.client.Rules(), r.localCaller()) != nil
 		if isInRelease && !w.hasFailed || time.Since(w.readAt) >= r.cfg.watchInterval {
-			w = r.readProgress(w)
+			w = r.readProgress(meter, w)
 		}
 	}
 }
@@ -31,7 +31,7 @@ type progressWatch struct {
 
 // readProgress reads the offsets and reports their figures. If a broker does not answer, the progress of a group is
 // unknown; [Runner.readGroup] logs that.
-func (r *Runner) readProgress(last progressWatch) progressWatch {
+func (r *Runner) readProgress(meter *progress.Meter, last progressWatch) progressWatch {
 	ctx, cancel := context.WithTimeout(r.ctx, memberQueryTimeout)
 	defer cancel()
 	next := progressWatch{readAt: time.Now(), backlogs: map[Subscription]*progress.Backlog{}}
@@ -56,6 +56,6 @@ func (r *Runner) readProgress(last progressWatch) progressWatch {
 			figures = append(figures, t)
 		}
 	}
-	progressOf(r.client).SetBacklogs(r.group, figures)
+	meter.SetBacklogs(r.group, figures)
 	return next
 }

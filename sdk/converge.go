@@ -129,7 +129,7 @@ func (c *Client) buildReport() (Report, []string) {
 }
 
 func (c *Client) buildReportFor(rules *Rules) (Report, []string) {
-	r := Report{Identity: c.id, At: time.Now(), Origin: rules.Origin(), Index: rules.Index().Revision, FollowsReporting: true, SDK: Version}
+	r := Report{Identity: c.id, At: time.Now(), Origin: rules.Origin(), Index: rules.Index().Revision, SDK: Version}
 	for _, p := range rules.Problems() {
 		r.Problems = append(r.Problems, p.Message())
 	}

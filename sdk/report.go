@@ -31,7 +31,7 @@ type Report struct {
 	// them, also between releases. It may be ten minutes old. It is 0 if there were none, if no
 	// channel has the service, or if the process does not measure it.
 	Traffic float64 `json:",omitempty" yaml:",omitempty"`
-	// FollowsReporting is true from 0.3.0 on. Without it, the command 0.9.0 takes a process for an earlier one.
+	// FollowsReporting is set by the SDKs from 0.3.0 to 0.10.0. It tells them from earlier ones if SDK is "".
 	FollowsReporting bool `json:",omitempty" yaml:",omitempty"`
 	// SDK is the version of the process's SDK, such as "0.10.0". It is "" up to 0.9.0.
 	SDK string `json:",omitempty" yaml:",omitempty"`

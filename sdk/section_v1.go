@@ -6,7 +6,7 @@ import (
 	"slices"
 )
 
-// The sections in this file have fields of their own in the report, which the commands of 0.9.0 expect.
+// The sections in this file have fields of their own in the report, which the commands of 0.10.0 expect.
 
 // Messages describes the messaging of a process. It does not depend on a release. Consumer group
 // migrations rely on it.

@@ -23,8 +23,8 @@ func TestVersionIsThatOfTheChangelog(t *testing.T) {
 
 func TestReportHasTheVersionOfTheSDK(t *testing.T) {
 	withReportingClient(t, 0, func(t *testing.T, _ *testClient, r *recordingReporter, _ *blockingPart) {
-		if got, _ := r.last(t); got.SDK != Version || !got.FollowsReporting {
-			t.Errorf("got %+v, want the version %s, and the mark that 0.9.0 reads", got, Version)
+		if got, _ := r.last(t); got.SDK != Version {
+			t.Errorf("got %+v, want the version %s", got, Version)
 		}
 	})
 }

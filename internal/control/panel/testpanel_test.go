@@ -142,7 +142,7 @@ func (e *testPanel) deploy(c sdk.Color) {
 func newReport(ch *sdk.Channel, hash, service string, c sdk.Color, n int, name string) sdk.Report {
 	return sdk.Report{
 		Identity: sdk.Identity{Service: service, Color: c, Version: "v1" + name, Host: "h" + name, PID: n, Boot: fmt.Sprintf("%s-%s-%d", service, c, n)},
-		Seq:      10 * ch.Revision, At: time.Now(), Index: 1 << 30, Caps: []string{"rpc"}, FollowsReporting: true,
+		Seq:      10 * ch.Revision, At: time.Now(), Index: 1 << 30, Caps: []string{"rpc"}, SDK: "0.10.0",
 		Channels: []sdk.ChannelReport{{Channel: ch.Name, Revision: ch.Revision, Hash: hash, Converged: ch.Revision}},
 	}
 }

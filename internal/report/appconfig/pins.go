@@ -8,7 +8,7 @@ import (
 )
 
 // Pins is the document with the pins of one channel. It is separate from the channel's document,
-// because commands of version 0.2.0 drop unknown fields there.
+// and the processes and commands of 0.10.0 expect that.
 type Pins struct {
 	Revision int64 `yaml:"revision"`
 	// Releases lists the IDs of the releases in which the pins apply. They never apply to an idle

@@ -3,7 +3,7 @@ package inventory
 import "strings"
 
 // WorkerPrefix begins the name under which package worker reports a loop as a consumer group without topics.
-// Earlier commands therefore ramp and judge it too. RocketMQ allows no colon in the name of a group.
+// Control therefore ramps and judges it like one. RocketMQ allows no colon in the name of a group.
 const WorkerPrefix = "worker:"
 
 // WorkerListPrefix begins the names of the member lists of workers. They share a Nacos group with those of jobs.

@@ -44,7 +44,7 @@ const (
 
 	// The midway kinds count the cut answers that only a process with the scope [WithMidway] notices: a body without a
 	// length that meets its write deadline, and one that is too long for HTTP/2. They also count the attempt of an entry
-	// whose own answer is cut. The readers of 0.9.0 skip these kinds.
+	// whose own answer is cut.
 	midwayCall
 	midwayEntry
 	midwayAttempt
@@ -226,7 +226,7 @@ func (k Kind) Cut() Kind {
 	return k
 }
 
-// Midway is like [Kind.Cut] for the answers that 0.9.0 does not take for cut.
+// Midway is like [Kind.Cut] for the answers that only a process with the scope [WithMidway] takes for cut.
 func (k Kind) Midway() Kind {
 	switch k.Base() {
 	case Call:

@@ -23,10 +23,10 @@ import (
 const formatVersion = 1
 
 // An empty stream of one of these kinds sets a flag of the history. Earlier readers skip it. The colours of
-// outerFlag and deliveryFlag are the two digits of [History.LaterScopes], with the base colorCount.
+// scopeFlag and deliveryFlag are the two digits of [History.LaterScopes], with the base colorCount.
 const (
 	deliveryFlag Kind = 124
-	outerFlag    Kind = 125 // without it, 0.9.0 ignores the outer kinds of the whole service
+	scopeFlag    Kind = 125 // left out if its digit is 0
 	cutFlag      Kind = 126
 	briefFlag    Kind = 127
 )
@@ -52,7 +52,9 @@ func (h History) Text() string {
 		put(int64(briefFlag), 0, 0, 0)
 	}
 	if h.CountsDelivery {
-		put(int64(outerFlag), int64(h.LaterScopes/colorCount), 0, 0)
+		if high := h.LaterScopes / colorCount; high > 0 {
+			put(int64(scopeFlag), int64(high), 0, 0)
+		}
 		put(int64(deliveryFlag), int64(h.LaterScopes%colorCount), 0, 0)
 	}
 	for _, s := range h.Streams {
@@ -114,7 +116,7 @@ func Parse(text string) (History, error) {
 			h.Streams = append(h.Streams, s)
 		case s.Kind == deliveryFlag:
 			h.CountsDelivery, lowDigit = true, s.Color
-		case s.Kind == outerFlag:
+		case s.Kind == scopeFlag:
 			highDigit = s.Color
 		case s.Kind == cutFlag:
 			h.IsCut = true

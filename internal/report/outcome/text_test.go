@@ -30,14 +30,14 @@ func TestFormat(t *testing.T) {
 	}
 }
 
-// Version 0.9.0 compares the outer kinds and those about delivery only if all processes of a service send these flags.
+// Version 0.10.0 compares the later kinds only if all processes of a service send their scope. It takes a missing digit for 0.
 func TestHistoryHasTheFlagsThatReleasedReadersNeed(t *testing.T) {
 	var recorder Recorder
 	now := time.Unix(1_800_000_000, 0)
 	recorder.Sample(now, []Release{{Channel: "shop"}})
 	got, err := base64.RawStdEncoding.DecodeString(recorder.Channel("shop").Text(now, time.Second))
 	const later = byte(FullScope - WithDelivery)
-	if want := []byte{125, later / 3, 0, 0, 124, later % 3, 0, 0}; err != nil || !bytes.HasSuffix(got, want) {
+	if want := []byte{124, later, 0, 0}; err != nil || !bytes.HasSuffix(got, want) {
 		t.Errorf("got %v, %v; want the ending %v", got, err, want)
 	}
 }

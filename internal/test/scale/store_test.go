@@ -47,7 +47,7 @@ func (c *company) add(service string, n int, section string) {
 	r := rand.New(rand.NewPCG(uint64(len(c.reports)), 52))
 	for i := range n {
 		id := sdk.Identity{Service: service, Color: sdk.Colors[i%2], PID: 1, Start: time.Now(), Boot: fmt.Sprintf("%012x", r.Uint64()>>16), Host: fmt.Sprintf("%s-%x", service, r.Uint64())}
-		c.reports = append(c.reports, sdk.Report{Identity: id, FollowsReporting: true, Sections: map[string][]json.RawMessage{inventory.Section: {json.RawMessage(section)}}})
+		c.reports = append(c.reports, sdk.Report{Identity: id, SDK: "0.10.0", Sections: map[string][]json.RawMessage{inventory.Section: {json.RawMessage(section)}}})
 	}
 }
 
