@@ -71,6 +71,9 @@ var faultyFleets = map[string]faultyFleet{
 	"old-sdk": {plant: func(f *testFleet) {
 		f.edit("payment", func(r *sdk.Report) { r.SDK, r.FollowsReporting = "", false })
 	}},
+	"unsupported-sdk": {plant: func(f *testFleet) {
+		f.edit("payment", func(r *sdk.Report) { r.SDK, r.FollowsReporting = "", true })
+	}},
 	"too-few-processes":   {blocker: "payment/green short", plant: func(f *testFleet) { f.Stop("boot3") }},
 	"uncoloured-new-code": {needsRelease: true, plant: func(f *testFleet) { f.start("order", sdk.Neutral, "v2") }},
 	"uncoloured":          {plant: func(f *testFleet) { f.start("order", sdk.Neutral, "v1") }},

@@ -110,8 +110,12 @@ var processChecks = []Check{{
 }, {
 	Code: "old-sdk", Find: eachChannel(findOldSDKs), WaivedBy: Forced | ActivatesAnotherTime,
 	Effects: Effects{Lint: Refuse, Plan: Refuse, Begin: Refuse, Drain: Refuse, Open: Refuse, Share: Refuse, Back: Warn},
-	Fault:   "A process has an SDK before 0.9.0. Most such versions show only after the release has begun.", Remedy: "Roll back, and [upgrade it to 0.9.0 first](upgrade.md#from-a-version-before-090).",
+	Fault:   "A process has an SDK before 0.9.0. Most such versions show only after the release has begun.", Remedy: "Roll back, and [upgrade it to 0.9.0 first](upgrade.md#from-a-version-before-0100).",
 	WhyNot: "A deployed colour is checked when it is opened. The end of a release moves no traffic to new code.",
+}, {
+	Code: "unsupported-sdk", Find: eachChannel(findUnsupportedSDKs), Effects: Effects{Lint: Warn, Plan: Warn},
+	Fault: "A process has an SDK before 0.10.0. This version reads its reports, but is not tested with it.", Remedy: "[Upgrade it to 0.10.0 first](upgrade.md#from-a-version-before-0100).",
+	WhyNot: "A release can still replace the process. `old-sdk` stops a release that would misread the reports.",
 }, {
 	Code: "too-few-processes", Find: eachFleet(findTooFewProcesses), Effects: Effects{Lint: Warn, Plan: Wait, Begin: Wait, Back: Warn}, WaivedBy: Forced | ActivatesAnotherTime,
 	Fault: "A colour of a service has no process, or fewer than `replicas`.", Remedy: "Start the processes, or correct the name of the service.",

@@ -10,8 +10,12 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// oldestSDK is the first version whose reports control understands completely.
-const oldestSDK = "0.9.0"
+const (
+	// oldestSDK is the first version whose reports control understands completely.
+	oldestSDK = "0.9.0"
+	// oldestSupportedSDK is the last release. It is also the first one whose reports have their version.
+	oldestSupportedSDK = "0.10.0"
+)
 
 var (
 	textOldSDK       = message.Declare("risk.old-sdk", "processes of %s have an SDK before %s, such as the one on %s")
@@ -20,12 +24,26 @@ var (
 
 // findOldSDKs finds the processes whose reports a release would misread.
 func findOldSDKs(s *Snapshot, c *Channel) []Finding {
+	found := findSDKsBefore(oldestSDK, s, c, func(r *sdk.Report) bool { return hasOldSDK(r, c.Name) })
+	for i := range found {
+		found[i].IsWaived = mayUndoAShift(s, c)
+	}
+	return found
+}
+
+// findUnsupportedSDKs finds the other processes with an SDK before [oldestSupportedSDK].
+func findUnsupportedSDKs(s *Snapshot, c *Channel) []Finding {
+	return findSDKsBefore(oldestSupportedSDK, s, c, func(r *sdk.Report) bool { return lacksVersion(r) && !hasOldSDK(r, c.Name) })
+}
+
+// findSDKsBefore returns one finding for all processes that the release relies on and that match.
+func findSDKsBefore(version string, s *Snapshot, c *Channel, matches func(*sdk.Report) bool) []Finding {
 	var services []string
 	var host string
 	reports := s.reportsOf(c)
 	for i := range reports {
 		r := &reports[i]
-		if !r.Leaving && c.reliesOn(r.Identity) && hasOldSDK(r, c.Name) {
+		if !r.Leaving && c.reliesOn(r.Identity) && matches(r) {
 			services, host = append(services, r.Identity.Service), max(host, r.Identity.Host)
 		}
 	}
@@ -34,9 +52,8 @@ func findOldSDKs(s *Snapshot, c *Channel) []Finding {
 	}
 	slices.Sort(services)
 	return []Finding{{
-		Text:     textOldSDK.New(strings.Join(slices.Compact(services), ", "), oldestSDK, host),
-		Remedy:   remedyUpgradeSDK.New(oldestSDK),
-		IsWaived: mayUndoAShift(s, c),
+		Text:   textOldSDK.New(strings.Join(slices.Compact(services), ", "), version, host),
+		Remedy: remedyUpgradeSDK.New(version),
 	}}
 }
 
@@ -61,10 +78,13 @@ func (c *Channel) reliesOn(id sdk.Identity) bool {
 	return id.Color == sdk.Neutral || id.Color == c.NewColor || fleet.IsColorServing(c.Channel, id.Color)
 }
 
+// lacksVersion reports whether a report has no version of its SDK. A process that a preview assumes has sent no report.
+func lacksVersion(r *sdk.Report) bool { return r.SDK == "" && r.Seq != 0 }
+
 // hasOldSDK reports whether a report comes from an SDK before [oldestSDK]. These SDKs and 0.9.0 report no version.
 // Those from 0.3.0 on differ from 0.9.0 only in their counts, which they send while the channel is active.
 func hasOldSDK(r *sdk.Report, channel string) bool {
-	if r.SDK != "" || r.Seq == 0 { // a process that a preview assumes has sent no report
+	if !lacksVersion(r) {
 		return false
 	}
 	of, _ := r.Of(channel)

@@ -68,3 +68,26 @@ func TestOldSDKStopsAReleaseOnlyBeforeTrafficMoves(t *testing.T) {
 		}
 	}
 }
+
+func TestSDK090GetsOnlyAWarningFromLintAndPlan(t *testing.T) {
+	for _, tt := range []struct {
+		version string
+		at      Moment
+		want    Effect
+	}{
+		{"0.9.0", Lint, Warn}, {"0.9.0", Plan, Warn}, {"0.9.0", Begin, None}, {"0.9.0", Drain, None}, {"0.9.0", Open, None}, {"0.9.0", Share, None},
+		{"0.10.0", Lint, None},
+		{"0.8.0", Lint, None}, // old-sdk names it
+	} {
+		c := &Channel{Channel: &sdk.Channel{Name: "shop", Services: []string{"order"}, State: sdk.Active, Stage: sdk.Both(sdk.Full), Share: sdk.Both(1)}}
+		got := None
+		for _, f := range Run(&Snapshot{Channels: []*Channel{c}, Reports: []sdk.Report{reportOfVersion("order", tt.version)}}, tt.at) {
+			if f.Code == "unsupported-sdk" {
+				got = f.Effect
+			}
+		}
+		if got != tt.want {
+			t.Errorf("%s at moment %v: got the effect %d, want %d", tt.version, tt.at, got, tt.want)
+		}
+	}
+}
