@@ -3,6 +3,7 @@ package store
 import (
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/control/store/documents"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -32,27 +33,24 @@ func historyOf(t *testing.T, steps string) (entries []documents.Entry) {
 	return entries
 }
 
-func TestSelectArchivableKeepsWhatDecisionsNeed(t *testing.T) {
-	var cache historyCache // the cases have other documents under the same revisions
-	for _, tt := range []struct {
-		name, steps string
-		converged   int64
-		want        []int64
+func TestOldEntriesAreArchivedExceptInAnEmergency(t *testing.T) {
+	for name, tt := range map[string]struct {
+		steps  string
+		newest sdk.Channel
+		want   []int64
 	}{
-		{"a ramp", "i12345", 5, []int64{1, 3, 4}},
-		{"a process is behind", "i12345", 3, []int64{1}},
-		{"no reports", "i12345", 0, nil},
-		{"probes follow the last change", "i123444", 6, []int64{1, 3}},
-		{"a colour was out", "i10oo0123", 8, []int64{1, 3, 5, 7}},
-		{"the next release", "1o1i123", 6, []int64{1, 2, 3, 4}},
-		{"between releases", "1234i", 4, nil},
+		"a ramp":           {"i12345", sdk.Channel{State: sdk.Active}, []int64{1, 2, 3}},
+		"between releases": {"1234i", sdk.Channel{State: sdk.Idle}, []int64{1, 2}},
+		"a short history":  {"i1", sdk.Channel{State: sdk.Active}, nil},
+		"a zero":           {"i12340", sdk.Channel{State: sdk.Active, Zero: &sdk.Zero{Color: sdk.Blue}}, nil},
+		"an abort":         {"i12340", sdk.Channel{State: sdk.Active, Drains: sdk.PerColor[sdk.Drain]{Blue: sdk.Drain{Deadline: time.Unix(1, 0)}}}, nil},
 	} {
 		var got []int64
-		for _, e := range selectArchivable(historyOf(t, tt.steps), tt.converged, cache.parse) {
+		for _, e := range selectArchivable(historyOf(t, tt.steps), &tt.newest) {
 			got = append(got, e.Revision)
 		}
 		if !slices.Equal(got, tt.want) {
-			t.Errorf("%s: got revisions %v, want %v", tt.name, got, tt.want)
+			t.Errorf("%s: got revisions %v, want %v", name, got, tt.want)
 		}
 	}
 }

@@ -66,16 +66,3 @@ func firstServingRevision(entries []documents.Entry, doc Doc, color sdk.Color, p
 	}
 	return since
 }
-
-// lowestConvergedRevision returns the oldest revision that the proof for a colour may need; 0 if it is unknown.
-func (op *operation) lowestConvergedRevision() int64 {
-	lowest := op.Doc.Revision
-	op.Roster.WithLock(func(r *roster.Roster) {
-		for _, c := range sdk.Colors {
-			if fleet.IsColorServing(op.Doc.Channel, c) {
-				lowest = min(lowest, r.LowestConvergedRevision(op.Doc.Channel, c))
-			}
-		}
-	})
-	return lowest
-}

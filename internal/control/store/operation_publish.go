@@ -42,7 +42,7 @@ func (op *operation) publishKeepingFence(ctx context.Context, next *sdk.Channel,
 	if err := transition.Check(op.Doc.Channel, next, proof); err != nil {
 		return err
 	}
-	doc, err := op.Storage.publishAndArchive(ctx, next, op.Doc.Text, note, op.lowestConvergedRevision())
+	doc, err := op.Storage.publishChannel(ctx, next, op.Doc.Text, note)
 	if doc.Channel != nil {
 		doc.Channel = op.Settings.withCourse(doc.Channel)
 		op.Doc, op.documentCheckedAt = doc, time.Now()

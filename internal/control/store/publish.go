@@ -15,12 +15,6 @@ import (
 // publishChannel publishes a channel's document over old, records its revision in the index and
 // adds it to the history.
 func (s *Store) publishChannel(ctx context.Context, ch *sdk.Channel, old string, note message.Message) (Doc, error) {
-	return s.publishAndArchive(ctx, ch, old, note, 0)
-}
-
-// publishAndArchive is like [Store.publishChannel], and also archives old entries of the history. All processes that
-// serve have converged at the revision converged or a later one; 0 means that this is unknown.
-func (s *Store) publishAndArchive(ctx context.Context, ch *sdk.Channel, old string, note message.Message, converged int64) (Doc, error) {
 	ch.Publish = s.settings.newPublishInfo(note.String())
 	if err := ch.Validate(); err != nil {
 		return Doc{}, transition.NewRuleError(transition.RuleS1, ch, err)
@@ -46,9 +40,7 @@ func (s *Store) publishAndArchive(ctx context.Context, ch *sdk.Channel, old stri
 		return doc, textNotIndexed.NewError(ch.Name, ch.Revision, err)
 	}
 	entry := documents.Entry{Revision: doc.Revision, At: doc.Publish.At, By: doc.Publish.By, Note: doc.Publish.Note, Step: note.CodesOnly(), Document: doc.Text}
-	selectOld := func(entries []documents.Entry) []documents.Entry {
-		return selectArchivable(entries, converged, s.state.history.parse)
-	}
+	selectOld := func(entries []documents.Entry) []documents.Entry { return selectArchivable(entries, ch) }
 	if err := s.Documents().AddAndArchive(ctx, doc.Name, entry, selectOld); err != nil {
 		s.settings.Warn(ch.Name, textHistoryUnwritten.New(err))
 	}
