@@ -57,7 +57,7 @@ func (s *Store) Backup(ctx context.Context) (map[string]string, error) {
 	return nil, fmt.Errorf("backup failed because the rules changed during each of %d attempts: %w; try again when no release or other command changes the rules", documents.MaxAttempts, sdk.ErrConflict)
 }
 
-// LoadDocuments returns the wanted documents by their names. Store.Documents has the details.
+// LoadDocuments returns the wanted documents by their names.
 func (s *Store) LoadDocuments(ctx context.Context, isWanted func(dataID string) bool) (map[string]string, error) {
 	backend, ok := s.backend.(lister)
 	if !ok {

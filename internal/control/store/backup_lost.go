@@ -39,7 +39,7 @@ func findAllLostDocuments(ctx context.Context, s *Store, reports []sdk.Report) (
 }
 
 // CheckLost returns an error that wraps [errRevisionLost] if processes follow a revision of the channel
-// that the backend lacks. Store.CheckLost has the details.
+// that the backend lacks.
 func (s *Store) CheckLost(ctx context.Context, channel string) error {
 	id := sdk.ChannelDataID(channel)
 	reports, _ := s.backend.Agents(ctx)

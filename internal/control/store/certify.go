@@ -20,7 +20,7 @@ func (s *Store) Certify(ctx context.Context, channel string, color sdk.Color) (*
 	if err != nil {
 		return nil, err
 	}
-	if err := transition.CheckActive(op.Doc.Channel, color); err != nil {
+	if err := transition.CheckActive(op.doc.Channel, color); err != nil {
 		return nil, err
 	}
 	return newDrain(op, color).certify(ctx)
@@ -31,14 +31,14 @@ func (s *Store) Certify(ctx context.Context, channel string, color sdk.Color) (*
 // reports must confirm this.
 func (d *drain) certify(ctx context.Context) (*Certificate, error) {
 	op, color := d.op, d.color
-	if op.Doc.Stage.Of(color) != sdk.Out {
-		return nil, textNotDeployable.NewError(op.Doc.Name, message.Color(color), op.Doc.Stage.Of(color), ErrNotDrained)
+	if op.doc.Stage.Of(color) != sdk.Out {
+		return nil, textNotDeployable.NewError(op.doc.Name, message.Color(color), op.doc.Stage.Of(color), ErrNotDrained)
 	}
-	if op.Doc.IsWithdrawn(color) {
+	if op.doc.IsWithdrawn(color) {
 		return d.FinishWithdrawal(ctx)
 	}
-	out, elapsed := op.Doc.Revision, op.Storage.Documents().StartStopwatch()
-	own := fleet.MatchColor(op.Doc.Channel, color)
+	out, elapsed := op.doc.Revision, op.store.Documents().StartStopwatch()
+	own := fleet.MatchColor(op.doc.Channel, color)
 	if err := op.awaitConverged(ctx); err != nil {
 		return nil, err
 	}
@@ -50,38 +50,38 @@ func (d *drain) certify(ctx context.Context) (*Certificate, error) {
 	}
 	for {
 		var before map[string]certificate.StartCounts
-		op.Roster.WithLock(func(r *roster.Roster) { before = certificate.CollectStartCounts(r.Roster, op.Doc.Name, color, own) })
+		op.roster.WithLock(func(r *roster.Roster) { before = certificate.CollectStartCounts(r.Roster, op.doc.Name, color, own) })
 		blockers, err := awaitQuietTime(ctx, op, color, out, before)
 		if err != nil {
 			return nil, err
 		}
 		if len(blockers) == 0 {
-			return d.issueCertificate(ctx, out, op.Settings.QuietTime)
+			return d.issueCertificate(ctx, out, op.settings.QuietTime)
 		}
-		op.Settings.emit(Restarted{Channel: op.Doc.Name, What: waitQuietTime.New(message.Color(color)), Why: blockers})
-		if elapsed() < op.Settings.Timeout {
+		op.settings.emit(Restarted{Channel: op.doc.Name, What: waitQuietTime.New(message.Color(color)), Why: blockers})
+		if elapsed() < op.settings.Timeout {
 			continue
 		}
-		if op.Settings.Force {
-			op.ForcedWaits = append(op.ForcedWaits, "quiet time: "+fleet.Summarize(blockers))
-			return d.issueCertificate(ctx, out, op.Settings.QuietTime)
+		if op.settings.Force {
+			op.forcedWaits = append(op.forcedWaits, "quiet time: "+fleet.Summarize(blockers))
+			return d.issueCertificate(ctx, out, op.settings.QuietTime)
 		}
-		return nil, &WaitError{Channel: op.Doc.Name, What: waitQuiet.New(message.Color(color)), Revision: op.Doc.Revision, After: elapsed(), Holds: blockers}
+		return nil, &WaitError{Channel: op.doc.Name, What: waitQuiet.New(message.Color(color)), Revision: op.doc.Revision, After: elapsed(), Holds: blockers}
 	}
 }
 
 // awaitQuietTime waits for the quiet time. It returns the processes that have started work of the
 // colour in this time, or else the blockers after a new round of reports.
 func awaitQuietTime(ctx context.Context, op *operation, color sdk.Color, out int64, before map[string]certificate.StartCounts) ([]fleet.Blocker, error) {
-	own := fleet.MatchColor(op.Doc.Channel, color)
+	own := fleet.MatchColor(op.doc.Channel, color)
 	findStarted := func(r *roster.Roster) []fleet.Blocker {
-		return fleet.SortBlockers(certificate.NewWorkBlockers(r.Roster, op.Doc.Name, color, before, own))
+		return fleet.SortBlockers(certificate.NewWorkBlockers(r.Roster, op.doc.Name, color, before, own))
 	}
 	purpose := msgQuietTime.New(message.Color(color))
-	op.announceDelay(purpose, op.Settings.QuietTime)
-	for began, until := time.Now(), time.Now().Add(op.Settings.QuietTime); time.Now().Before(until); {
-		op.emitProgress(purpose, time.Since(began), op.Settings.QuietTime, nil)
-		if !pause.For(ctx, min(op.Settings.PollInterval, time.Until(until))) {
+	op.announceDelay(purpose, op.settings.QuietTime)
+	for began, until := time.Now(), time.Now().Add(op.settings.QuietTime); time.Now().Before(until); {
+		op.emitProgress(purpose, time.Since(began), op.settings.QuietTime, nil)
+		if !pause.For(ctx, min(op.settings.PollInterval, time.Until(until))) {
 			return nil, context.Cause(ctx)
 		}
 		var blockers []fleet.Blocker
@@ -102,8 +102,8 @@ func probeForBlockers(ctx context.Context, op *operation, color sdk.Color, out i
 		return nil, err
 	}
 	var blockers []fleet.Blocker
-	op.Roster.WithLock(func(r *roster.Roster) {
-		blockers = fleet.SortBlockers(certificate.Check(r.Roster, toFleetDocument(op.Doc), color, out, before, op.RequiredProcesses))
+	op.roster.WithLock(func(r *roster.Roster) {
+		blockers = fleet.SortBlockers(certificate.Check(r.Roster, toFleetDocument(op.doc), color, out, before, op.RequiredProcesses))
 	})
 	return blockers, nil
 }
@@ -113,7 +113,7 @@ func probeForBlockers(ctx context.Context, op *operation, color sdk.Color, out i
 // all callers report, and all processes see that the colour is out.
 func (d *drain) canSkipQuietTime(ctx context.Context, out int64) (bool, error) {
 	op, color := d.op, d.color
-	if op.Settings.IsQuietTimeSet || d.countsAtSecondCheck == nil || len(op.ForcedWaits) > 0 || !areAllCallersReporting(op) {
+	if op.settings.IsQuietTimeSet || d.countsAtSecondCheck == nil || len(op.forcedWaits) > 0 || !areAllCallersReporting(op) {
 		return false, nil
 	}
 	blockers, err := probeForBlockers(ctx, op, color, out, d.countsAtSecondCheck)
@@ -124,12 +124,12 @@ func (d *drain) canSkipQuietTime(ctx context.Context, out int64) (bool, error) {
 // returns false if a process is missing or was declared dead, or if a service has got requests
 // from callers that may not report since all processes knew the release.
 func areAllCallersReporting(op *operation) (all bool) {
-	op.Roster.WithLock(func(r *roster.Roster) {
+	op.roster.WithLock(func(r *roster.Roster) {
 		present, missing := r.PresentAndMissing()
-		all = r.StartRevision > 0 && len(missing)+len(r.Deaths())+len(op.Settings.DeadBootIDs) == 0
+		all = r.StartRevision > 0 && len(missing)+len(r.Deaths())+len(op.settings.DeadBootIDs) == 0
 		for _, m := range present {
-			c, _ := m.Report.Of(op.Doc.Name)
-			if id := m.Report.Identity; op.Doc.Has(id.Service) {
+			c, _ := m.Report.Of(op.doc.Name)
+			if id := m.Report.Identity; op.doc.Has(id.Service) {
 				all = all && id.Version != sdk.Guarded && c.Undecided > 0 && c.Undecided <= r.StartRevision
 			}
 		}
@@ -142,19 +142,19 @@ func areAllCallersReporting(op *operation) (all bool) {
 func (d *drain) issueCertificate(ctx context.Context, out int64, quiet time.Duration) (*Certificate, error) {
 	op, color := d.op, d.color
 	c := &Certificate{
-		Channel: op.Doc.Name, Color: color, Out: out, Revision: op.Doc.Revision, Hash: op.Doc.Hash,
-		At: time.Now().UTC().Truncate(time.Millisecond), By: op.Settings.Author, Quiet: quiet.Round(100 * time.Millisecond).String(), Forced: op.ForcedWaits,
-		Drained: len(op.ForcedWaits) == 0, Uncovered: d.uncoveredWork.descriptions, Consuming: d.uncoveredWork.consumerGroups,
+		Channel: op.doc.Name, Color: color, Out: out, Revision: op.doc.Revision, Hash: op.doc.Hash,
+		At: time.Now().UTC().Truncate(time.Millisecond), By: op.settings.Author, Quiet: quiet.Round(100 * time.Millisecond).String(), Forced: op.forcedWaits,
+		Drained: len(op.forcedWaits) == 0, Uncovered: d.uncoveredWork.descriptions, Consuming: d.uncoveredWork.consumerGroups,
 	}
-	own := fleet.MatchColor(op.Doc.Channel, color)
-	op.Roster.WithLock(func(r *roster.Roster) {
+	own := fleet.MatchColor(op.doc.Channel, color)
+	op.roster.WithLock(func(r *roster.Roster) {
 		present, _ := r.PresentAndMissing()
 		for _, m := range present {
-			c.Roster = append(c.Roster, newEvidence(m, op.Doc.Name, color, own(m.Report.Identity)))
+			c.Roster = append(c.Roster, newEvidence(m, op.doc.Name, color, own(m.Report.Identity)))
 		}
 		for _, m := range r.Processes() {
 			if m.Role == fleet.RoleInstance && own(m.Report.Identity) {
-				c.Roster = append(c.Roster, newEvidence(m, op.Doc.Name, color, true))
+				c.Roster = append(c.Roster, newEvidence(m, op.doc.Name, color, true))
 			}
 		}
 		c.Dead = r.Deaths()
@@ -171,11 +171,11 @@ func (d *drain) issueCertificate(ctx context.Context, out int64, quiet time.Dura
 		}
 		op.Warn(textCountUnread.New(message.Color(color), err))
 	}
-	if err := saveCertificate(ctx, op.Storage, c); err != nil {
+	if err := saveCertificate(ctx, op.store, c); err != nil {
 		return nil, err
 	}
 	op.trySaveRoster(ctx, true) // so that other controllers do not miss these processes either
-	op.Settings.emit(Certified{Certificate: c})
+	op.settings.emit(Certified{Certificate: c})
 	return c, nil
 }
 
@@ -183,14 +183,14 @@ func (d *drain) issueCertificate(ctx context.Context, out int64, quiet time.Dura
 // deployment may have lost processes. The larger number of the two certificates then counts.
 func setProcessCounts(ctx context.Context, op *operation, c *Certificate) error {
 	c.Processes = countCertifiedProcesses(c)
-	last, err := lastCertificate(ctx, op.Storage, c.Channel, c.Color)
+	last, err := lastCertificate(ctx, op.store, c.Channel, c.Color)
 	if err != nil || last == nil {
 		return err
 	}
-	if in, err := wasColorReopened(ctx, op.Storage, op.Doc, last); err != nil || in {
+	if in, err := wasColorReopened(ctx, op.store, op.doc, last); err != nil || in {
 		return err
 	}
-	for _, service := range op.Doc.Services {
+	for _, service := range op.doc.Services {
 		if n := ProcessCount(last, service); n > c.Processes[service] {
 			c.Processes[service] = n
 		}
@@ -218,7 +218,7 @@ func newEvidence(m *fleet.Member, channel string, color sdk.Color, own bool) Evi
 
 // mixedGroups returns the value for [Certificate.MixedGroups].
 func mixedGroups(op *operation) (groups map[string][]string) {
-	for service, m := range fleet.FindMixedServices(op.Reports) {
+	for service, m := range fleet.FindMixedServices(op.reports) {
 		if groups == nil {
 			groups = map[string][]string{}
 		}

@@ -31,12 +31,12 @@ func (c Configs) AwaitApplied(ctx context.Context, color sdk.Color, names, mustB
 	}
 	ctx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
-	err = op.withoutForce().Await(ctx, waitConfig.New(message.Color(color)), op.Settings.Timeout, func(r *roster.Roster) (blockers []fleet.Blocker) {
+	err = op.withoutForce().Await(ctx, waitConfig.New(message.Color(color)), op.settings.Timeout, func(r *roster.Roster) (blockers []fleet.Blocker) {
 		var failed []fleet.Blocker
 		isRead := map[appconfig.Name]bool{}
-		for id, reader := range r.ConfigReaders(op.Doc.Channel, color) {
+		for id, reader := range r.ConfigReaders(op.doc.Channel, color) {
 			isRead[reader.Name] = true
-			switch isCurrent := reader.Fence == op.Settings.Fence; {
+			switch isCurrent := reader.Fence == op.settings.Fence; {
 			case !slices.Contains(names, reader.Name) || !isSelected(id):
 			case reader.Problem == appconfig.Hangs, isCurrent && reader.Problem == appconfig.Refused:
 				failed = append(failed, fleet.NewConfigBlocker(id, reader))
@@ -69,9 +69,9 @@ func (c Configs) AwaitOriginals(ctx context.Context, replaced []appconfig.Versio
 	if err != nil {
 		return err
 	}
-	return op.Await(ctx, waitOriginalConfig.New(), op.Settings.Timeout, func(r *roster.Roster) (blockers []fleet.Blocker) {
+	return op.Await(ctx, waitOriginalConfig.New(), op.settings.Timeout, func(r *roster.Roster) (blockers []fleet.Blocker) {
 		for _, color := range colors {
-			for id, reader := range r.ConfigReaders(op.Doc.Channel, color) {
+			for id, reader := range r.ConfigReaders(op.doc.Channel, color) {
 				if slices.Contains(replaced, appconfig.Version{Name: reader.Name, Hash: reader.Original}) {
 					blockers = append(blockers, fleet.NewBlocker(id, fleet.KindBehind, msgOriginalOutdated.New(reader.String())))
 				}
@@ -87,13 +87,13 @@ func (c Configs) AwaitCapacity(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return op.Await(ctx, waitCapacity.New(), op.Settings.Timeout, func(*roster.Roster) []fleet.Blocker {
+	return op.Await(ctx, waitCapacity.New(), op.settings.Timeout, func(*roster.Roster) []fleet.Blocker {
 		var capacity appconfig.Capacity
 		text, err := c.storage.backend.Load(ctx, catalog.Capacity+c.channel)
 		if err = errors.Join(err, yaml.Unmarshal([]byte(text), &capacity)); err != nil {
 			return []fleet.Blocker{{Kind: fleet.KindUnreadable, Detail: message.OfError(err)}}
 		}
-		if capacity.Controller == "" || capacity.ScaledFor == op.Doc.Release.ID {
+		if capacity.Controller == "" || capacity.ScaledFor == op.doc.Release.ID {
 			return nil
 		}
 		return []fleet.Blocker{fleet.NewBlocker(sdk.Identity{}, fleet.KindShort, msgNotScaled.New(capacity.Controller))}

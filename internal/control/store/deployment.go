@@ -55,21 +55,21 @@ func (s *Store) WaitDeployed(ctx context.Context, channel string, color sdk.Colo
 	if err != nil {
 		return Doc{}, err
 	}
-	cert, err := op.Storage.Certificate(ctx, channel, color)
+	cert, err := op.store.Certificate(ctx, channel, color)
 	if err != nil {
-		return op.Doc, err
+		return op.doc, err
 	}
 	if cert != nil && cert.Drained {
 		allowCertifiedToDisappear(ctx, op, certifiedBootIDs(cert))
 	}
 	w := &deploymentWait{Deployment: d, op: op, color: color, cert: cert}
 	if err := op.awaitDeployment(ctx, waitDeployed.New(message.Color(color)), w.blockers, w.facts); err != nil {
-		return op.Doc, err
+		return op.doc, err
 	}
 	for _, text := range w.warnings {
 		op.Warn(text)
 	}
-	return op.Doc, nil
+	return op.doc, nil
 }
 
 // deploymentWait is the state of one call of [Store.WaitDeployed].
@@ -85,7 +85,7 @@ type deploymentWait struct {
 }
 
 func (w *deploymentWait) blockers(r *roster.Roster) []fleet.Blocker {
-	ch := w.op.Doc.Channel
+	ch := w.op.doc.Channel
 	r.ExcuseMissing(func(m *fleet.Member) bool {
 		return m.Report.Identity.Color == w.color && ch.IsWaived(m.Report.Identity.Service, w.color)
 	})
@@ -95,7 +95,7 @@ func (w *deploymentWait) blockers(r *roster.Roster) []fleet.Blocker {
 	blockers := r.DeploymentBlockers(ch, w.color, fleet.Deployment{
 		Services: w.Services, Version: w.Version, ColorToMatch: w.Like, MinUptime: w.Warm, Versions: w.Versions, RemovedServices: w.Absent,
 		OldBootIDs: certifiedBootIDs(w.cert), OptionalServices: w.Optional, StartedAfter: w.StartedAfter, DescribeShortage: w.describeShortage,
-		Proof: w.Proof, IsUnchanged: w.op.Settings.IsUnchanged,
+		Proof: w.Proof, IsUnchanged: w.op.settings.IsUnchanged,
 	}, time.Now())
 	if len(blockers) == 0 && w.stability.duration() < w.Queued.Limit {
 		blockers = w.findQueuedRestarts(present)
@@ -133,7 +133,7 @@ func (w *deploymentWait) mayHaveOldCode(id sdk.Identity) bool {
 	if isVersionKnown || !slices.Contains(w.Services, id.Service) {
 		return false
 	}
-	return id.Version != "" && id.Version == previousVersion(w.op.Doc.Channel, id.Service, w.color)
+	return id.Version != "" && id.Version == previousVersion(w.op.doc.Channel, id.Service, w.color)
 }
 
 // previousVersion returns the version that a service had when its colour was last in; "" if it is unknown.
@@ -148,10 +148,10 @@ func previousVersion(ch *sdk.Channel, service string, color sdk.Color) string {
 // message. proxies is the number of processes that stand for unlisted instances. A deployment
 // does not restart them.
 func (w *deploymentWait) describeShortage(service string, count, proxies int) message.Message {
-	if n := w.op.Settings.RequiredProcesses(service, w.color); count+proxies < n {
+	if n := w.op.settings.RequiredProcesses(service, w.color); count+proxies < n {
 		return fleet.MsgTooFewProcesses.New(count+proxies, n)
 	}
-	if w.cert == nil || w.op.Settings.HasReplicas(service, w.color) {
+	if w.cert == nil || w.op.settings.HasReplicas(service, w.color) {
 		return message.Message{}
 	}
 	drained := ProcessCount(w.cert, service)
@@ -173,7 +173,7 @@ func (w *deploymentWait) describeShortage(service string, count, proxies int) me
 // certificate.
 func allowCertifiedToDisappear(ctx context.Context, op *operation, old map[string]bool) {
 	op.observeProcesses(ctx, nil)
-	op.Roster.WithLock(func(r *roster.Roster) { r.AllowToDisappear(func(id sdk.Identity) bool { return old[id.Boot] }) })
+	op.roster.WithLock(func(r *roster.Roster) { r.AllowToDisappear(func(id sdk.Identity) bool { return old[id.Boot] }) })
 }
 
 // awaitReadyToOpen waits until all processes have converged, the colour has the versions of the
@@ -181,20 +181,20 @@ func allowCertifiedToDisappear(ctx context.Context, op *operation, old map[strin
 // which the next document records are the checked ones.
 func awaitReadyToOpen(ctx context.Context, op *operation, color sdk.Color, d Deployment) error {
 	want := fleet.Deployment{Services: d.Services, Version: d.Version, Versions: d.Versions, ColorToMatch: d.Like, OptionalServices: d.Optional, DescribeShortage: func(string, int, int) message.Message { return message.Message{} }}
-	want.IsUnchanged = op.Settings.IsUnchanged
-	return op.Await(ctx, waitConverged.New(), op.Settings.Timeout, func(r *roster.Roster) []fleet.Blocker {
+	want.IsUnchanged = op.settings.IsUnchanged
+	return op.Await(ctx, waitConverged.New(), op.settings.Timeout, func(r *roster.Roster) []fleet.Blocker {
 		blockers := op.convergenceBlockers(r)
 		if d.IsUnchanged { // an abort must get its colour back in any case
 			return blockers
 		}
-		if !op.Settings.AllowMixedVersions {
-			undeployed := fleet.SortBlockers(r.DeploymentBlockers(op.Doc.Channel, color, want, time.Now()))
+		if !op.settings.AllowMixedVersions {
+			undeployed := fleet.SortBlockers(r.DeploymentBlockers(op.doc.Channel, color, want, time.Now()))
 			blockers = append(blockers, slices.DeleteFunc(undeployed, func(b fleet.Blocker) bool { return b.Kind != fleet.KindOutdated })...)
 		}
-		if op.Settings.Fence != 0 { // an operator may open a colour before its processes start
+		if op.settings.Fence != 0 { // an operator may open a colour before its processes start
 			blockers = append(blockers, d.findLostServices(op, r, color)...)
 		}
-		if op.Settings.IsWayBack(op.Doc.Channel) { // no colour gains traffic yet
+		if op.settings.IsWayBack(op.doc.Channel) { // no colour gains traffic yet
 			return blockers
 		}
 		return append(blockers, op.Findings(r, preflight.Open, nil).Blockers()...)
@@ -204,8 +204,8 @@ func awaitReadyToOpen(ctx context.Context, op *operation, color sdk.Color, d Dep
 // findLostServices returns the services that have lost their last process of the colour since the deployment. A rollback
 // may have listed them in [sdk.Channel.Lacks]. No later wait would miss them, and their calls would go to the other code.
 func (d Deployment) findLostServices(op *operation, r *roster.Roster, color sdk.Color) (blockers []fleet.Blocker) {
-	own, other := r.Versions(op.Doc.Channel, color), r.Versions(op.Doc.Channel, color.Other())
-	for _, service := range op.Doc.Services {
+	own, other := r.Versions(op.doc.Channel, color), r.Versions(op.doc.Channel, color.Other())
+	for _, service := range op.doc.Services {
 		_, isUp := own[service]
 		_, isOtherUp := other[service]
 		if n := op.RequiredProcesses(service, color); !isUp && isOtherUp && n > 0 && !slices.Contains(d.Optional, service) {

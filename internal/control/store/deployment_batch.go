@@ -97,16 +97,16 @@ func (s *Store) NextBatch(ctx context.Context, channel string, color sdk.Color, 
 	}
 	op = op.withoutForce()
 	for _, svc := range n.Services {
-		if !op.Doc.Has(svc) {
-			return nil, transition.NewRuleError(transition.RuleStepOrder, op.Doc.Channel, textForeignService.NewError(svc, strings.Join(op.Doc.Services, ", ")))
+		if !op.doc.Has(svc) {
+			return nil, transition.NewRuleError(transition.RuleStepOrder, op.doc.Channel, textForeignService.NewError(svc, strings.Join(op.doc.Services, ", ")))
 		}
 	}
-	cert, err := op.Storage.Certificate(ctx, channel, color)
+	cert, err := op.store.Certificate(ctx, channel, color)
 	switch {
 	case err != nil:
 		return nil, err
 	case cert == nil:
-		return nil, textStageNotDeployable.NewError(channel, message.Color(color), describeStage(op.Doc, color), ErrNotDrained)
+		return nil, textStageNotDeployable.NewError(channel, message.Color(color), describeStage(op.doc, color), ErrNotDrained)
 	case !cert.Drained:
 		return nil, textForcedCertificate.NewError(channel, message.Color(color), ErrNotDrained)
 	}
@@ -118,7 +118,7 @@ func (s *Store) NextBatch(ctx context.Context, channel string, color sdk.Color, 
 	case a.Certificate == nil || a.Certificate.Out == cert.Out:
 		recertified = a.Anew
 	case n.Version == "":
-		return nil, transition.NewRuleError(transition.RuleStepOrder, op.Doc.Channel, textNewCertificate.NewError(message.Color(color)))
+		return nil, transition.NewRuleError(transition.RuleStepOrder, op.doc.Channel, textNewCertificate.NewError(message.Color(color)))
 	default:
 		n.After, recertified = nil, true
 	}
@@ -154,14 +154,14 @@ type batchSearch struct {
 }
 
 func (s *batchSearch) update(r *roster.Roster) {
-	present := s.stability.observe(r, s.op.Doc.Channel, s.cert.Color)
+	present := s.stability.observe(r, s.op.doc.Channel, s.cert.Color)
 	slices.SortStableFunc(present, func(a, b *fleet.Member) int { return cmp.Compare(a.Report.Identity.Host, b.Report.Identity.Host) })
-	s.nextBatch, s.blockers = &Batch{Channel: s.op.Doc.Name, Color: s.cert.Color, Processes: []Restarting{}, Services: map[string]batch.Last{}, Anew: s.isRecertified}, nil
+	s.nextBatch, s.blockers = &Batch{Channel: s.op.doc.Name, Color: s.cert.Color, Processes: []Restarting{}, Services: map[string]batch.Last{}, Anew: s.isRecertified}, nil
 	s.checkCertificate(present)
 	part := *s.cert
-	part.Revision, part.Hash, part.At, part.By = s.op.Doc.Revision, s.op.Doc.Hash, time.Now().UTC().Truncate(time.Millisecond), s.op.Settings.Author
+	part.Revision, part.Hash, part.At, part.By = s.op.doc.Revision, s.op.doc.Hash, time.Now().UTC().Truncate(time.Millisecond), s.op.settings.Author
 	part.Roster, part.Dead = nil, nil
-	for _, svc := range s.op.Doc.Services {
+	for _, svc := range s.op.doc.Services {
 		if len(s.Services) > 0 && !slices.Contains(s.Services, svc) {
 			continue
 		}
@@ -170,7 +170,7 @@ func (s *batchSearch) update(r *roster.Roster) {
 		})
 		for _, m := range s.selectProcesses(svc, of) {
 			s.nextBatch.Processes = append(s.nextBatch.Processes, newRestarting(m))
-			part.Roster = append(part.Roster, newEvidence(m, s.op.Doc.Name, s.cert.Color, true))
+			part.Roster = append(part.Roster, newEvidence(m, s.op.doc.Name, s.cert.Color, true))
 		}
 	}
 	if len(part.Roster) > 0 {
@@ -188,9 +188,9 @@ func (s *batchSearch) checkCertificate(present []*fleet.Member) {
 	for i, m := range present {
 		reports[i] = m.Report
 	}
-	s.blockers = revocationReasons(s.cert, s.op.Doc.Channel, reports)
+	s.blockers = revocationReasons(s.cert, s.op.doc.Channel, reports)
 	if slices.ContainsFunc(s.blockers, func(b fleet.Blocker) bool { return b.Kind == certificate.KindStarted }) {
-		s.fatalErr = newRevokedError(s.op.Doc.Name, s.cert.Color, s.blockers)
+		s.fatalErr = newRevokedError(s.op.doc.Name, s.cert.Color, s.blockers)
 	}
 }
 
@@ -230,7 +230,7 @@ func (s *batchSearch) selectProcesses(svc string, of []*fleet.Member) (chosen []
 		case batch.Few:
 			short := fleet.NewBlocker(service, fleet.KindShort, msgNoProcessToRestart.New(len(of), s.Alive))
 			s.blockers = append(s.blockers, short)
-			s.fatalErr = transition.NewRuleError(transition.RuleStepOrder, s.op.Doc.Channel, message.Error(fleet.Describe(short), nil))
+			s.fatalErr = transition.NewRuleError(transition.RuleStepOrder, s.op.doc.Channel, message.Error(fleet.Describe(short), nil))
 		}
 	}
 	s.nextBatch.Services[svc] = a.Last
@@ -254,7 +254,7 @@ func (s *batchSearch) newCodeTest(svc string, of []*fleet.Member, last batch.Las
 			isOldVersion[e.Version] = true
 		}
 	}
-	if previous := previousVersion(s.op.Doc.Channel, svc, s.cert.Color); len(isOldVersion) == 0 && previous != "" {
+	if previous := previousVersion(s.op.doc.Channel, svc, s.cert.Color); len(isOldVersion) == 0 && previous != "" {
 		isOldVersion[previous] = true // the service was restarting at the time of the certificate
 	}
 	mayBeNew := func(id sdk.Identity) bool { return s.Versions[svc] == "" || id.Version == s.Versions[svc] }
@@ -271,7 +271,7 @@ func (s *batchSearch) newCodeTest(svc string, of []*fleet.Member, last batch.Las
 // nextAfterScaleIn is like [batch.Rule.Next], but stops waiting for processes that an autoscaler may have
 // removed. Until the new code has started once, it gives up only one process.
 func (s *batchSearch) nextAfterScaleIn(svc string, now batch.Service, last batch.Last) batch.Answer {
-	running, wanted, hasReplicas := len(now.Processes), now.Want, s.op.Settings.HasReplicas(svc, s.cert.Color)
+	running, wanted, hasReplicas := len(now.Processes), now.Want, s.op.settings.HasReplicas(svc, s.cert.Color)
 	if accepted := last.New + len(last.Old); accepted > 0 && !hasReplicas {
 		now.Want = min(wanted, accepted)
 	}
@@ -288,12 +288,12 @@ func (s *batchSearch) nextAfterScaleIn(svc string, now batch.Service, last batch
 // readinessBlockers returns the reasons why a process is not ready for the next batch.
 func (s *batchSearch) readinessBlockers(m *fleet.Member, fresh bool, version string) (blockers []fleet.Blocker) {
 	id, up := m.Report.Identity, m.Uptime(time.Now())
-	if b, blocks := fleet.CheckConverged(toFleetDocument(s.op.Doc), &m.Report); blocks {
+	if b, blocks := fleet.CheckConverged(toFleetDocument(s.op.doc), &m.Report); blocks {
 		blockers = append(blockers, fleet.SortBlockers([]fleet.Blocker{b})...)
 	}
 	switch {
 	case !fresh:
-		return append(blockers, fleet.SortBlockers(certificate.OpenWorkBlockers(&m.Report, s.op.Doc.Name, s.cert.Out))...)
+		return append(blockers, fleet.SortBlockers(certificate.OpenWorkBlockers(&m.Report, s.op.doc.Name, s.cert.Out))...)
 	case id.Version != version && !m.Process().IsVersionHidden():
 		blockers = append(blockers, fleet.NewBlocker(id, fleet.KindOutdated, fleet.MsgMixedVersions.New(id.Version, version)))
 	case up < s.Warm:
@@ -309,7 +309,7 @@ func (s *batchSearch) requiredProcesses(svc string) int {
 	if n == 0 && s.mustComeBack(svc) {
 		n = 1
 	}
-	if s.op.Settings.HasReplicas(svc, s.cert.Color) {
+	if s.op.settings.HasReplicas(svc, s.cert.Color) {
 		n = min(n, s.op.RequiredProcesses(svc, s.cert.Color))
 	}
 	return n
@@ -318,6 +318,6 @@ func (s *batchSearch) requiredProcesses(svc string) int {
 // mustComeBack reports whether a runner waits for a service that the certificate lacks. Without a plan,
 // the operator may have stopped it on purpose.
 func (s *batchSearch) mustComeBack(svc string) bool {
-	ch, color := s.op.Doc.Channel, s.cert.Color
-	return s.op.Settings.Fence != 0 && previousVersion(ch, svc, color) != "" && !ch.IsWaived(svc, color)
+	ch, color := s.op.doc.Channel, s.cert.Color
+	return s.op.settings.Fence != 0 && previousVersion(ch, svc, color) != "" && !ch.IsWaived(svc, color)
 }

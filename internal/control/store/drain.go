@@ -36,33 +36,33 @@ var (
 // drainAndTakeOut does all steps of a close before the certificate.
 func (d *drain) drainAndTakeOut(ctx context.Context) error {
 	op, color := d.op, d.color
-	if op.Doc.Share.Of(color) > 0 {
+	if op.doc.Share.Of(color) > 0 {
 		if err := op.awaitConverged(ctx); err != nil {
 			return err
 		}
-		next, err := transition.StopNewRequests(op.Doc.Channel, color)
+		next, err := transition.StopNewRequests(op.doc.Channel, color)
 		if err := d.publish(ctx, next, err, noteCloseShare.New(message.Color(color))); err != nil {
 			return err
 		}
-	} else if transition.HasGuests(op.Doc.Channel, color) {
-		next, err := transition.ValidateDocument(transition.RemoveGuestsOfColor(op.Doc.Channel, color))
+	} else if transition.HasGuests(op.doc.Channel, color) {
+		next, err := transition.ValidateDocument(transition.RemoveGuestsOfColor(op.doc.Channel, color))
 		if err := d.publish(ctx, next, err, noteClosePasses.New(message.Color(color))); err != nil {
 			return err
 		}
-	} else if op.Doc.Standby == color {
-		if err := d.publish(ctx, transition.NextRevision(op.Doc.Channel), nil, noteCloseBroadcasts.New(message.Color(color))); err != nil {
+	} else if op.doc.Standby == color {
+		if err := d.publish(ctx, transition.NextRevision(op.doc.Channel), nil, noteCloseBroadcasts.New(message.Color(color))); err != nil {
 			return err
 		}
 	}
 	if err := op.awaitConverged(ctx); err != nil {
 		return err
 	}
-	if op.Doc.Stage.Of(color) > sdk.Registered {
-		if err := op.Delay(ctx, msgInFlightMessages.New(), op.Settings.ConsumeGracePeriod); err != nil {
+	if op.doc.Stage.Of(color) > sdk.Registered {
+		if err := op.Delay(ctx, msgInFlightMessages.New(), op.settings.ConsumeGracePeriod); err != nil {
 			return err
 		}
 		d.recordFirstDrainCheck()
-		next, err := transition.MoveConsumersAndJobs(op.Doc.Channel, color)
+		next, err := transition.MoveConsumersAndJobs(op.doc.Channel, color)
 		if err := d.publish(ctx, next, err, noteCloseWork.New(message.Color(color))); err != nil {
 			return err
 		}
@@ -73,7 +73,7 @@ func (d *drain) drainAndTakeOut(ctx context.Context) error {
 	if err := d.awaitRunningJobs(ctx); err != nil {
 		return err
 	}
-	if err := d.awaitTwoDrainChecks(ctx, op.Settings.Timeout); err != nil {
+	if err := d.awaitTwoDrainChecks(ctx, op.settings.Timeout); err != nil {
 		return err
 	}
 	return d.takeOut(ctx, noteCloseOut)
@@ -81,7 +81,7 @@ func (d *drain) drainAndTakeOut(ctx context.Context) error {
 
 // takeOut disables the colour in the registry. note takes the colour.
 func (d *drain) takeOut(ctx context.Context, note message.Format) error {
-	next, err := transition.TakeOut(d.op.Doc.Channel, d.color)
+	next, err := transition.TakeOut(d.op.doc.Channel, d.color)
 	return d.publish(ctx, next, err, note.New(message.Color(d.color)))
 }
 
@@ -90,6 +90,6 @@ func (d *drain) publish(ctx context.Context, next *sdk.Channel, stepErr error, n
 	if stepErr != nil {
 		return stepErr
 	}
-	next.Drains = transition.WithDrain(next, d.color, sdk.Drain{By: d.op.Settings.Author, Since: time.Now()})
+	next.Drains = transition.WithDrain(next, d.color, sdk.Drain{By: d.op.settings.Author, Since: time.Now()})
 	return d.op.Publish(ctx, next, nil, note)
 }

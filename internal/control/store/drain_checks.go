@@ -28,10 +28,10 @@ type drainCheck struct {
 // overlap the move of consumer groups and jobs.
 func (d *drain) recordFirstDrainCheck() {
 	op, color := d.op, d.color
-	op.Roster.WithLock(func(r *roster.Roster) {
-		first, name := d.firstCheck, op.Doc.Name
+	op.roster.WithLock(func(r *roster.Roster) {
+		first, name := d.firstCheck, op.doc.Name
 		switch {
-		case len(r.RoutedInFlightBlockers(name, color))+len(op.ForcedWaits) > 0:
+		case len(r.RoutedInFlightBlockers(name, color))+len(op.forcedWaits) > 0:
 			d.firstCheck = nil
 		case first == nil || len(certificate.NewRoutedWorkBlockers(r.Roster, name, color, first.startCounts)) > 0:
 			d.firstCheck = &drainCheck{time.Now(), certificate.CollectStartCounts(r.Roster, name, color, matchAnyProcess)}
@@ -55,14 +55,14 @@ func (d *drain) timeUntilSecondDrainCheck() time.Duration {
 // certificate waits for them after that.
 func (d *drain) awaitTwoDrainChecks(ctx context.Context, limit time.Duration) error {
 	op, color := d.op, d.color
-	elapsed := op.Storage.Documents().StartStopwatch()
-	name := op.Doc.Name
+	elapsed := op.store.Documents().StartStopwatch()
+	name := op.doc.Name
 	for {
 		if err := awaitNoRequestsInFlight(ctx, op, color, limit-elapsed()); err != nil {
 			return err
 		}
 		var before map[string]certificate.StartCounts
-		op.Roster.WithLock(func(r *roster.Roster) {
+		op.roster.WithLock(func(r *roster.Roster) {
 			before = certificate.CollectStartCounts(r.Roster, name, color, matchAnyProcess)
 		})
 		d.recordFirstDrainCheck()
@@ -73,19 +73,19 @@ func (d *drain) awaitTwoDrainChecks(ctx context.Context, limit time.Duration) er
 			return err
 		}
 		var blockers []fleet.Blocker
-		op.Roster.WithLock(func(r *roster.Roster) {
+		op.roster.WithLock(func(r *roster.Roster) {
 			blockers = append(fleet.SortBlockers(r.RoutedInFlightBlockers(name, color)), fleet.SortBlockers(certificate.NewRoutedWorkBlockers(r.Roster, name, color, before))...)
 		})
 		if len(blockers) == 0 {
 			d.checksEndedAt, d.countsAtSecondCheck = time.Now(), before
 		}
-		if len(blockers) == 0 || len(op.ForcedWaits) > 0 {
+		if len(blockers) == 0 || len(op.forcedWaits) > 0 {
 			return nil
 		}
 		d.firstCheck = nil
-		op.Settings.emit(Restarted{Channel: name, What: waitDrainCheck.New(message.Color(color)), Why: blockers})
-		if elapsed() >= limit && !op.Settings.Force {
-			return &WaitError{Channel: name, What: waitFinishWork.New(message.Color(color)), Revision: op.Doc.Revision, After: elapsed(), Holds: blockers}
+		op.settings.emit(Restarted{Channel: name, What: waitDrainCheck.New(message.Color(color)), Why: blockers})
+		if elapsed() >= limit && !op.settings.Force {
+			return &WaitError{Channel: name, What: waitFinishWork.New(message.Color(color)), Revision: op.doc.Revision, After: elapsed(), Holds: blockers}
 		}
 	}
 }
@@ -100,7 +100,7 @@ const (
 // firstRefreshInterval leaves room for the random delay of the reports, so that a large fleet is
 // asked rarely.
 func firstRefreshInterval(op *operation) time.Duration {
-	jitter := time.Duration(op.Doc.Release.Jitter)
+	jitter := time.Duration(op.doc.Release.Jitter)
 	if jitter == 0 { // the settings for all processes apply
 		return maxRefreshInterval
 	}
@@ -110,7 +110,7 @@ func firstRefreshInterval(op *operation) time.Duration {
 // awaitNoRequestsInFlight waits until no process has work of the colour in flight. It asks for new
 // reports when the current ones may be outdated.
 func awaitNoRequestsInFlight(ctx context.Context, op *operation, color sdk.Color, limit time.Duration) error {
-	elapsed := op.Storage.Documents().StartStopwatch()
+	elapsed := op.store.Documents().StartStopwatch()
 	intervals := backoff.Policy{First: firstRefreshInterval(op), Max: maxRefreshInterval}.Start()
 	for {
 		wait := min(intervals.Next(), limit-elapsed())
@@ -120,7 +120,7 @@ func awaitNoRequestsInFlight(ctx context.Context, op *operation, color sdk.Color
 			sub = op.withoutForce()
 		}
 		err := sub.Await(ctx, waitSilent.New(message.Color(color)), wait, func(r *roster.Roster) []fleet.Blocker {
-			return append(fleet.SortBlockers(r.ConvergenceBlockers(toFleetDocument(op.Doc), op.RequiredProcesses)), fleet.SortBlockers(r.RoutedInFlightBlockers(op.Doc.Name, color))...)
+			return append(fleet.SortBlockers(r.ConvergenceBlockers(toFleetDocument(op.doc), op.RequiredProcesses)), fleet.SortBlockers(r.RoutedInFlightBlockers(op.doc.Name, color))...)
 		})
 		w, isWait := errors.AsType[*WaitError](err)
 		if isWait {
@@ -129,7 +129,7 @@ func awaitNoRequestsInFlight(ctx context.Context, op *operation, color sdk.Color
 		if err == nil || isLast || !isWait || w.Cause != nil {
 			return err
 		}
-		next, stepErr := transition.RequestReports(op.Doc.Channel)
+		next, stepErr := transition.RequestReports(op.doc.Channel)
 		if err := op.Publish(ctx, next, stepErr, noteProbeCounters.New(message.Color(color))); err != nil {
 			return err
 		}

@@ -19,25 +19,25 @@ func findDrain(ch *sdk.Channel, color sdk.Color) (sdk.Drain, bool) {
 // refuseIfOtherOperatorDrains refuses a step that would bring a colour back while another operator drains it. It
 // allows forced steps, steps of the same author and steps of a release runner.
 func refuseIfOtherOperatorDrains(ctx context.Context, op *operation, colors ...sdk.Color) error {
-	if !op.Doc.IsActive() || op.Settings.Force || op.Settings.Fence != 0 {
+	if !op.doc.IsActive() || op.settings.Force || op.settings.Fence != 0 {
 		return nil
 	}
-	if time.Since(op.Doc.Publish.At) >= max(op.Settings.Timeout, op.Settings.QuietTime, op.Settings.ConsumeGracePeriod) {
+	if time.Since(op.doc.Publish.At) >= max(op.settings.Timeout, op.settings.QuietTime, op.settings.ConsumeGracePeriod) {
 		return nil // by now, an active operation would have published again
 	}
 	for _, color := range colors {
-		d, ok := findDrain(op.Doc.Channel, color)
-		if !ok || d.By == op.Settings.Author {
+		d, ok := findDrain(op.doc.Channel, color)
+		if !ok || d.By == op.settings.Author {
 			continue
 		}
-		cert, err := lastCertificate(ctx, op.Storage, op.Doc.Name, color)
+		cert, err := lastCertificate(ctx, op.store, op.doc.Name, color)
 		if err != nil {
 			return err
 		}
-		if op.Doc.Stage.Of(color) == sdk.Out && cert != nil && (cert.Revision >= op.Doc.Revision || cert.At.After(d.Since)) {
+		if op.doc.Stage.Of(color) == sdk.Out && cert != nil && (cert.Revision >= op.doc.Revision || cert.At.After(d.Since)) {
 			continue // the drain has ended
 		}
-		return transition.NewRuleError(transition.RuleStepOrder, op.Doc.Channel, textOtherOperatorDrains.NewError(d.By, message.Color(color), message.Stamp(d.Since), op.Doc.Revision, reader.Note(op.Doc.Publish.Note), message.Color(color)))
+		return transition.NewRuleError(transition.RuleStepOrder, op.doc.Channel, textOtherOperatorDrains.NewError(d.By, message.Color(color), message.Stamp(d.Since), op.doc.Revision, reader.Note(op.doc.Publish.Note), message.Color(color)))
 	}
 	return nil
 }

@@ -79,7 +79,7 @@ func TestConflictNamesAuthorAndChange(t *testing.T) {
 		if _, err := w.store.With(WithAuthor("bob@laptop")).Share(w.ctx, "checkout", share(1, 3)); err != nil {
 			t.Fatal(err)
 		}
-		next, err := transition.SetShare(r.Doc.Channel, share(1, 1))
+		next, err := transition.SetShare(r.doc.Channel, share(1, 1))
 		err = r.Publish(w.ctx, next, err, message.Text("share 1:1"))
 		if !errors.Is(err, sdk.ErrConflict) || !strings.Contains(err.Error(), "by bob@laptop (share 1:3)") {
 			t.Errorf("got %v, want a conflict that says who has published what", err)

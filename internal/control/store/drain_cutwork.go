@@ -16,8 +16,8 @@ import (
 // warnOfCutWork names each worker whose items were cancelled on the colour, with the remedy.
 func (d *drain) warnOfCutWork() {
 	byWorker := map[string]cutwork.Cut{}
-	own := fleet.MatchColor(d.op.Doc.Channel, d.color)
-	d.op.Roster.WithLock(func(r *roster.Roster) {
+	own := fleet.MatchColor(d.op.doc.Channel, d.color)
+	d.op.roster.WithLock(func(r *roster.Roster) {
 		present, _ := r.PresentAndMissing()
 		for _, m := range present {
 			if own(m.Report.Identity) {

@@ -25,18 +25,18 @@ func (d *drain) awaitRunningJobs(ctx context.Context) error {
 	op := d.op
 	var running []fleet.Blocker
 	findRuns := func(r *roster.Roster) []fleet.Blocker {
-		running = fleet.SortBlockers(certificate.RunningJobBlockers(r.Roster, op.Doc.Channel, d.color))
+		running = fleet.SortBlockers(certificate.RunningJobBlockers(r.Roster, op.doc.Channel, d.color))
 		return running
 	}
-	op.Roster.WithLock(func(r *roster.Roster) { findRuns(r) })
+	op.roster.WithLock(func(r *roster.Roster) { findRuns(r) })
 	intervals := backoff.Policy{First: firstRefreshInterval(op), Max: maxJobRefreshInterval}.Start()
-	for began, hasWarned := time.Now(), false; len(running) > 0 && !op.Settings.Force; {
+	for began, hasWarned := time.Now(), false; len(running) > 0 && !op.settings.Force; {
 		if err := op.Await(ctx, waitJobRuns.New(message.Color(d.color)), intervals.Next(), findRuns); !isTimeout(err) {
 			return err
 		}
-		if !hasWarned && time.Since(began) >= op.Settings.Timeout {
+		if !hasWarned && time.Since(began) >= op.settings.Timeout {
 			hasWarned = true
-			op.Warn(textWaitsForJobs.New(fleet.DescribeAll(running), op.Doc.Name, d.color))
+			op.Warn(textWaitsForJobs.New(fleet.DescribeAll(running), op.doc.Name, d.color))
 		}
 		if err := op.requestNewReports(ctx, noteProbeCounters.New(message.Color(d.color))); err != nil {
 			return err
@@ -50,8 +50,8 @@ func (d *drain) awaitRunningJobs(ctx context.Context) error {
 func awaitFinishingJobs(ctx context.Context, op *operation, color sdk.Color, services []string) error {
 	for {
 		err := op.withoutForce().Await(ctx, waitJobRuns.New(message.Color(color)), maxJobRefreshInterval, func(r *roster.Roster) []fleet.Blocker {
-			return slices.DeleteFunc(fleet.SortBlockers(certificate.FinishingJobBlockers(r.Roster, op.Doc.Channel, color)), func(b fleet.Blocker) bool {
-				return op.Settings.Force || len(services) > 0 && !slices.Contains(services, b.Service)
+			return slices.DeleteFunc(fleet.SortBlockers(certificate.FinishingJobBlockers(r.Roster, op.doc.Channel, color)), func(b fleet.Blocker) bool {
+				return op.settings.Force || len(services) > 0 && !slices.Contains(services, b.Service)
 			})
 		})
 		switch {

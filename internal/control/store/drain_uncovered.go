@@ -30,11 +30,11 @@ type uncoveredWork struct {
 func findUncoveredWork(ctx context.Context, op *operation, color sdk.Color) uncoveredWork {
 	var all []message.Message
 	sockets := map[string]background.Sockets{}
-	hosts, own := map[string]bool{}, fleet.MatchColor(op.Doc.Channel, color)
-	for host := range op.RegisteredHosts.Of(color) {
+	hosts, own := map[string]bool{}, fleet.MatchColor(op.doc.Channel, color)
+	for host := range op.registeredHosts.Of(color) {
 		hosts[host] = true
 	}
-	op.Roster.WithLock(func(r *roster.Roster) {
+	op.roster.WithLock(func(r *roster.Roster) {
 		for _, m := range r.Processes() {
 			switch id := m.Report.Identity; {
 			case !own(id):
@@ -50,7 +50,7 @@ func findUncoveredWork(ctx context.Context, op *operation, color sdk.Color) unco
 			}
 		}
 	})
-	all = append(all, describeSockets(sockets, op.Doc.IsWithdrawn(color))...)
+	all = append(all, describeSockets(sockets, op.doc.IsWithdrawn(color))...)
 	slices.SortFunc(all, func(a, b message.Message) int { return strings.Compare(a.String(), b.String()) })
 	consumers, groups := describeConsumersWithoutSDK(ctx, op, hosts)
 	return uncoveredWork{append(slices.Compact(all), consumers...), groups}
@@ -81,12 +81,12 @@ func describeSockets(byService map[string]background.Sockets, isWithdrawn bool) 
 // describeConsumersWithoutSDK describes the consumers without the SDK on the hosts, and says if some may be
 // unknown. It also returns their groups.
 func describeConsumersWithoutSDK(ctx context.Context, op *operation, hosts map[string]bool) (all []message.Message, groups []string) {
-	if op.Settings.ListConsumersWithoutSDK == nil {
+	if op.settings.ListConsumersWithoutSDK == nil {
 		return []message.Message{warnNoBroker.New()}, nil
 	}
 	listCtx, cancel := context.WithTimeout(ctx, listConsumersTimeout)
 	defer cancel()
-	idsByGroup, err := op.Settings.ListConsumersWithoutSDK(listCtx)
+	idsByGroup, err := op.settings.ListConsumersWithoutSDK(listCtx)
 	consumers := fleet.ConsumersOnHosts(idsByGroup, hosts)
 	for _, c := range consumers {
 		all = append(all, warnForeignConsumer.New(c.ID, c.Group))

@@ -27,16 +27,16 @@ func (s *Store) SetGray(ctx context.Context, channel string, g transition.Gray) 
 	if err != nil {
 		return Doc{}, err
 	}
-	next := transition.NextRevision(op.Doc.Channel)
+	next := transition.NextRevision(op.doc.Channel)
 	transition.SetGray(next, g)
-	if reflect.DeepEqual(transition.ExtractGrayRules(next), transition.ExtractGrayRules(op.Doc.Channel)) {
-		return op.Doc, op.awaitConverged(ctx)
+	if reflect.DeepEqual(transition.ExtractGrayRules(next), transition.ExtractGrayRules(op.doc.Channel)) {
+		return op.doc, op.awaitConverged(ctx)
 	}
 	if err := s.CheckLists(ctx, next); err != nil {
-		return op.Doc, err
+		return op.doc, err
 	}
 	if err := op.publishKeepingFence(ctx, next, noteGray.New()); err != nil {
-		return op.Doc, err
+		return op.doc, err
 	}
-	return op.Doc, op.awaitConverged(ctx)
+	return op.doc, op.awaitConverged(ctx)
 }

@@ -51,7 +51,6 @@ func (s *Store) Renewed(ctx context.Context, channel string) (renewed bool, err 
 }
 
 // Lifted returns when a colour was last released from zero, as far as the history shows.
-// Store.Lifted has the details.
 func (s *Store) Lifted(ctx context.Context, channel string) (at time.Time, err error) {
 	entries, err := s.History(ctx, channel)
 	if err != nil {

@@ -26,10 +26,10 @@ func (s *Store) SetJavaRouting(ctx context.Context, channel string, applications
 	if err != nil {
 		return Doc{}, err
 	}
-	if len(op.Doc.Services) == 0 {
-		return op.Doc, textChannelDeleted.NewError(channel, ErrNotFound)
+	if len(op.doc.Services) == 0 {
+		return op.doc, textChannelDeleted.NewError(channel, ErrNotFound)
 	}
-	next := transition.NextRevision(op.Doc.Channel)
+	next := transition.NextRevision(op.doc.Channel)
 	next.Java = nil
 	if applications = sortedSet(applications); len(applications) > 0 {
 		next.Java = &sdk.JavaRouting{Applications: applications, Services: sortedSet(next.Services)}
@@ -39,11 +39,11 @@ func (s *Store) SetJavaRouting(ctx context.Context, channel string, applications
 	}
 	edits, err := planRuleEdits(ctx, op, applications, rules)
 	if err != nil {
-		return op.Doc, err
+		return op.doc, err
 	}
 	old, unknown := s.checkDubboVersions(ctx, applications)
 	if len(old) > 0 {
-		return op.Doc, transition.NewRuleError(transition.RuleStepOrder, op.Doc.Channel, message.Error(fleet.DescribeOldDubbo(old), nil))
+		return op.doc, transition.NewRuleError(transition.RuleStepOrder, op.doc.Channel, message.Error(fleet.DescribeOldDubbo(old), nil))
 	}
 	if len(unknown) > 0 {
 		op.Warn(textDubboVersionUnknown.New(strings.Join(unknown, ", ")))
@@ -51,18 +51,18 @@ func (s *Store) SetJavaRouting(ctx context.Context, channel string, applications
 	// The rules come first. Then a repeated call still finds the applications to remove in the document.
 	for _, e := range edits {
 		if err := javarule.Replace(ctx, rules, e.dataID, e.newText, e.oldText); err != nil {
-			return op.Doc, textInChannelRule.NewError(channel, e.dataID, err)
+			return op.doc, textInChannelRule.NewError(channel, e.dataID, err)
 		}
 	}
-	if !reflect.DeepEqual(next.Java, op.Doc.Java) {
+	if !reflect.DeepEqual(next.Java, op.doc.Java) {
 		if err := op.publishKeepingFence(ctx, next, noteJava.New()); err != nil {
-			return op.Doc, err
+			return op.doc, err
 		}
 	}
-	if !op.Doc.IsActive() { // the next activation waits
-		return op.Doc, nil
+	if !op.doc.IsActive() { // the next activation waits
+		return op.doc, nil
 	}
-	return op.Doc, op.awaitConverged(ctx)
+	return op.doc, op.awaitConverged(ctx)
 }
 
 func sortedSet(names []string) []string { return slices.Compact(slices.Sorted(slices.Values(names))) }
@@ -74,29 +74,29 @@ type ruleEdit struct{ dataID, oldText, newText string }
 // the channel.
 func planRuleEdits(ctx context.Context, op *operation, wanted []string, rules DubboRules) ([]ruleEdit, error) {
 	all := wanted
-	if op.Doc.Java != nil {
-		all = sortedSet(slices.Concat(wanted, op.Doc.Java.Applications))
+	if op.doc.Java != nil {
+		all = sortedSet(slices.Concat(wanted, op.doc.Java.Applications))
 	}
 	var edits []ruleEdit
 	for _, application := range all {
 		var services []string
 		if slices.Contains(wanted, application) {
-			services = op.Doc.Services
+			services = op.doc.Services
 		}
-		if _, err := javarule.Edit("", application, op.Doc.Name, services); err != nil { // before Nacos gets the name
-			return nil, transition.NewRuleError(transition.RuleStepOrder, op.Doc.Channel, err)
+		if _, err := javarule.Edit("", application, op.doc.Name, services); err != nil { // before Nacos gets the name
+			return nil, transition.NewRuleError(transition.RuleStepOrder, op.doc.Channel, err)
 		}
 		dataID := javarule.DataID(application)
 		old, err := rules.Load(ctx, dataID)
 		if err != nil {
-			return nil, textInChannelRule.NewError(op.Doc.Name, dataID, err)
+			return nil, textInChannelRule.NewError(op.doc.Name, dataID, err)
 		}
-		next, err := javarule.Edit(old, application, op.Doc.Name, services)
+		next, err := javarule.Edit(old, application, op.doc.Name, services)
 		switch {
 		case errors.Is(err, javarule.ErrForeign) && services == nil:
 			op.Warn(textJavaRuleUnchanged.New(dataID, javarule.Group, err))
 		case err != nil:
-			return nil, transition.NewRuleError(transition.RuleStepOrder, op.Doc.Channel, textForeignRule.NewError(dataID, javarule.Group, err))
+			return nil, transition.NewRuleError(transition.RuleStepOrder, op.doc.Channel, textForeignRule.NewError(dataID, javarule.Group, err))
 		case old == "" && services == nil:
 			op.Warn(textJavaRuleMissing.New(dataID))
 		case next != old:

@@ -17,7 +17,6 @@ func (c *conditionsFile) Validate() error {
 }
 
 // ParseConditions parses a file that has a list of conditions under the key when.
-// ParseConditions has the details.
 func ParseConditions(text string) ([]condition.Condition, error) {
 	var c conditionsFile
 	err := sdk.ReadStrict(text, &c)

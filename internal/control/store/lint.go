@@ -47,7 +47,6 @@ func (f Finding) String() string {
 }
 
 // LintDocument validates the text of a channel's document with the rules for a publish.
-// LintDocument has the details.
 func LintDocument(text string) []Finding {
 	if _, err := sdk.ReviewChannel(text, time.Now()); err != nil {
 		return []Finding{{Severity: SeverityProblem, Where: "document", Text: err.Error()}}

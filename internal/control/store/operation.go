@@ -14,25 +14,25 @@ import (
 
 // operation is one operation on one channel. Only one goroutine may use it.
 type operation struct {
-	Storage  *Store
-	Settings *settings // those of Storage
-	Doc      Doc       // the document that the operation has read or published last
-	Roster   *roster.Roster
-	Scope    reporting.Scope
-	// Reports and Unreadable are the result of the last read of [operation.ObserveProcesses].
-	Reports    []sdk.Report
-	Unreadable error
+	store    *Store
+	settings *settings // those of store
+	doc      Doc       // the document that the operation has read or published last
+	roster   *roster.Roster
+	scope    reporting.Scope
+	// reports and unreadable are the result of the last read of [operation.observeProcesses].
+	reports    []sdk.Report
+	unreadable error
 
-	ForcedWaits     []string                      // waits that ended by force
-	UnusedServices  []string                      // services that need no process in this operation
-	RegisteredHosts sdk.PerColor[map[string]bool] // hosts on which the registry has shown an instance
-	ListedAddresses map[string][]string           // of the enabled instances in the last read of the registry, by service
-	// AwaitsMissingSince, if it is set, begins the time to reconnect in a course that ignores missing processes.
-	AwaitsMissingSince time.Time
+	forcedWaits     []string                      // waits that ended by force
+	unusedServices  []string                      // services that need no process in this operation
+	registeredHosts sdk.PerColor[map[string]bool] // hosts on which the registry has shown an instance
+	listedAddresses map[string][]string           // of the enabled instances in the last read of the registry, by service
+	// awaitsMissingSince, if it is set, begins the time to reconnect in a course that ignores missing processes.
+	awaitsMissingSince time.Time
 
 	isRosterIncomplete bool     // only its first page was read, so that an abort can publish at once
 	hasReports         bool     // the last read of the reports has succeeded
-	warnings           []string // that [operation.Enforce] has emitted
+	warnings           []string // that [operation.enforce] has emitted
 	documentCheckedAt  time.Time
 	lastProgressAt     time.Time // when the last progress event was sent
 }
@@ -62,24 +62,24 @@ func loadOperation(ctx context.Context, s *Store, channel string) (*operation, e
 		s.settings.Warn(channel, message.OfError(err)) // an abort must continue without the stored roster, too
 	}
 	shared.WithLock(func(r *roster.Roster) { r.MergeStored(stored) })
-	return &operation{Storage: s, Settings: s.settings, Doc: doc, Roster: shared, Scope: reporting.ScopeOf(doc.Channel), isRosterIncomplete: stored != nil && stored.Unkept > 0}, nil
+	return &operation{store: s, settings: s.settings, doc: doc, roster: shared, scope: reporting.ScopeOf(doc.Channel), isRosterIncomplete: stored != nil && stored.Unkept > 0}, nil
 }
 
 // recordRevision adds the revision of the document to the index, if the index is behind.
 func (op *operation) recordRevision(ctx context.Context) {
 	var err error
-	if op.Doc.Index, err = op.Storage.Documents().RecordRevision(ctx, op.Doc.Name, op.Doc.Revision); err != nil && ctx.Err() == nil {
+	if op.doc.Index, err = op.store.Documents().RecordRevision(ctx, op.doc.Name, op.doc.Revision); err != nil && ctx.Err() == nil {
 		op.Warn(message.OfError(err)) // an abort must continue without the index
 	}
 }
 
 // reloadDocument continues the operation with the newest document, whoever has published it.
 func (op *operation) reloadDocument(ctx context.Context) error {
-	s := op.Storage.With()
+	s := op.store.With()
 	s.settings.ExpectedRevision = 0
-	now, err := loadOperation(ctx, s, op.Doc.Name)
-	if err == nil && now.Doc.Revision >= op.Doc.Revision { // a member of the backend's cluster may lag behind
-		op.Doc, op.Scope = now.Doc, now.Scope
+	now, err := loadOperation(ctx, s, op.doc.Name)
+	if err == nil && now.doc.Revision >= op.doc.Revision { // a member of the backend's cluster may lag behind
+		op.doc, op.scope = now.doc, now.scope
 	}
 	return err
 }
@@ -87,30 +87,30 @@ func (op *operation) reloadDocument(ctx context.Context) error {
 // RequiredProcesses returns the least number of processes that a colour of a service must have in this
 // operation.
 func (op *operation) RequiredProcesses(service string, color sdk.Color) int {
-	if slices.Contains(op.UnusedServices, service) || slices.Contains(op.Settings.AddedOrRemovedServices, service) {
+	if slices.Contains(op.unusedServices, service) || slices.Contains(op.settings.AddedOrRemovedServices, service) {
 		return 0
 	}
-	return op.Settings.RequiredProcesses(service, color)
+	return op.settings.RequiredProcesses(service, color)
 }
 
 // refuseOrWarn returns the text as an error, or emits it as a warning if the operator allows it.
 func (op *operation) refuseOrWarn(allowed bool, rule transition.Rule, text message.Message) error {
 	if !allowed {
-		return transition.NewRuleError(rule, op.Doc.Channel, message.Error(text, nil))
+		return transition.NewRuleError(rule, op.doc.Channel, message.Error(text, nil))
 	}
 	op.Warn(text)
 	return nil
 }
 
 // withoutForce returns a copy of the operation whose waits fail at their limit. The caller must
-// copy Doc back if the copy publishes.
+// copy doc back if the copy publishes.
 func (op *operation) withoutForce() *operation {
 	unforced := *op
-	unforced.Storage = op.Storage.With()
-	unforced.Settings = unforced.Storage.settings
-	unforced.Settings.Force = false
+	unforced.store = op.store.With()
+	unforced.settings = unforced.store.settings
+	unforced.settings.Force = false
 	return &unforced
 }
 
 // Warn emits a warning about the channel.
-func (op *operation) Warn(text message.Message) { op.Settings.Warn(op.Doc.Name, text) }
+func (op *operation) Warn(text message.Message) { op.settings.Warn(op.doc.Name, text) }

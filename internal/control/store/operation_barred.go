@@ -13,7 +13,7 @@ var textCannotBar = message.Declare("setup.cannot-bar", "failed to publish the r
 // barUncoloredCode publishes the processes without a colour that make a step fail in the field barred. They
 // have no stage, so nothing else would keep work from their untested code.
 func (op *operation) barUncoloredCode(ctx context.Context, found preflight.Findings) {
-	next, isChanged := transition.NextRevision(op.Doc.Channel), false
+	next, isChanged := transition.NextRevision(op.doc.Channel), false
 	for _, f := range found.With(preflight.Refuse) {
 		for _, id := range f.ToBar {
 			isChanged = next.Bar(id) || isChanged

@@ -18,18 +18,18 @@ type stepFacts func(*preflight.Snapshot, *preflight.Channel)
 // Findings runs the checks of a moment on the reports that the operation has read last. The caller holds the lock
 // of the roster.
 func (op *operation) Findings(r *roster.Roster, at preflight.Moment, add stepFacts) preflight.Findings {
-	s := op.Settings.newSnapshot(op.Doc.Channel, r.Roster)
-	s.Need, s.Unreadable, s.Channels[0].ListedAddresses = op.RequiredProcesses, op.Unreadable, op.ListedAddresses
+	s := op.settings.newSnapshot(op.doc.Channel, r.Roster)
+	s.Need, s.Unreadable, s.Channels[0].ListedAddresses = op.RequiredProcesses, op.unreadable, op.listedAddresses
 	if add != nil {
 		add(s, s.Channels[0])
 	}
 	return preflight.Run(s, at)
 }
 
-// Check runs the checks of a moment, and applies [operation.Enforce].
+// Check runs the checks of a moment, and applies [operation.enforce].
 func (op *operation) Check(ctx context.Context, at preflight.Moment, add stepFacts) error {
 	var found preflight.Findings
-	op.Roster.WithLock(func(r *roster.Roster) { found = op.Findings(r, at, add) })
+	op.roster.WithLock(func(r *roster.Roster) { found = op.Findings(r, at, add) })
 	op.barUncoloredCode(ctx, found)
 	return op.enforce(found)
 }
@@ -37,7 +37,7 @@ func (op *operation) Check(ctx context.Context, at preflight.Moment, add stepFac
 // enforce returns a [*transition.RuleError] if a finding refuses the step. Otherwise it emits the warnings, each one once
 // in an operation. It ignores the findings that make a step wait.
 func (op *operation) enforce(found preflight.Findings) error {
-	if err := newRefusal(op.Doc.Channel, found); err != nil {
+	if err := newRefusal(op.doc.Channel, found); err != nil {
 		return err
 	}
 	for _, f := range found.With(preflight.Warn, preflight.FailAtEnd) {
@@ -56,7 +56,7 @@ func (op *operation) awaitDeployment(ctx context.Context, what message.Message, 
 	defer stop(nil)
 	var refusal error
 	search := straySearch{searchedAt: time.Now()}
-	err := op.await(ctx, what, op.Settings.Timeout, func(ctx context.Context) ([]fleet.Blocker, int) {
+	err := op.await(ctx, what, op.settings.Timeout, func(ctx context.Context) ([]fleet.Blocker, int) {
 		var found preflight.Findings
 		blockers, processes := op.observeProcesses(ctx, func(r *roster.Roster) []fleet.Blocker {
 			blockers := cond(r)
@@ -90,6 +90,6 @@ type straySearch struct {
 func (s *straySearch) update(ctx context.Context, op *operation, blockers []fleet.Blocker) {
 	lacksProcesses := slices.ContainsFunc(blockers, func(b fleet.Blocker) bool { return b.Kind == fleet.KindShort })
 	if lacksProcesses && time.Since(s.searchedAt) >= straySearchInterval {
-		s.found, s.searchedAt = op.Storage.findStrays(ctx, op.Reports), time.Now()
+		s.found, s.searchedAt = op.store.findStrays(ctx, op.reports), time.Now()
 	}
 }

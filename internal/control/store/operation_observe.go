@@ -17,15 +17,15 @@ import (
 func (op *operation) observeProcesses(ctx context.Context, f func(*roster.Roster) []fleet.Blocker) (blockers []fleet.Blocker, processes int) {
 	reports, err := op.readReports(ctx)
 	var left []string
-	op.Reports = reports
-	op.Unreadable = err
+	op.reports = reports
+	op.unreadable = err
 	op.hasReports = err == nil
 	if err == nil {
 		var gone []string
-		op.Roster.WithLock(func(r *roster.Roster) { gone = r.UnexplainedAbsences(reports) })
-		left = op.Storage.goodbyeCache().Read(ctx, op.Storage.backend, gone)
+		op.roster.WithLock(func(r *roster.Roster) { gone = r.UnexplainedAbsences(reports) })
+		left = op.store.goodbyeCache().Read(ctx, op.store.backend, gone)
 	}
-	op.Roster.WithLock(func(r *roster.Roster) {
+	op.roster.WithLock(func(r *roster.Roster) {
 		if err == nil || len(reports) > 0 {
 			r.Observe(time.Now(), reports)
 		}
@@ -35,11 +35,11 @@ func (op *operation) observeProcesses(ctx context.Context, f func(*roster.Roster
 	if err == nil && f != nil { // the first publish of an abort must not wait for the orchestrator
 		unanswered = op.refreshInventory(ctx)
 	}
-	op.Roster.WithLock(func(r *roster.Roster) {
+	op.roster.WithLock(func(r *roster.Roster) {
 		if err == nil {
-			op.Settings.recordDeaths(r)
+			op.settings.recordDeaths(r)
 		}
-		r.AllowDeclaredDeadToDisappear(op.Settings.DeadBootIDs)
+		r.AllowDeclaredDeadToDisappear(op.settings.DeadBootIDs)
 		if err == nil && op.ignoresMissing() {
 			op.excuseMissing(r)
 		}
@@ -56,16 +56,16 @@ func (op *operation) observeProcesses(ctx context.Context, f func(*roster.Roster
 // ignoresMissing reports whether waits continue without the missing processes. Just after an outage they do not:
 // those processes are reconnecting, and may still send requests by older rules.
 func (op *operation) ignoresMissing() bool {
-	return op.Settings.Course != nil && op.Settings.Course.IgnoresMissing && !op.isOutage()
+	return op.settings.Course != nil && op.settings.Course.IgnoresMissing && !op.isOutage()
 }
 
-// excuseMissing ends the wait for lost processes, and for reconnecting ones as [operation.AwaitsMissingSince] says.
+// excuseMissing ends the wait for lost processes, and for reconnecting ones as [operation.awaitsMissingSince] says.
 func (op *operation) excuseMissing(r *roster.Roster) {
 	view := op.View(r)
 	r.ExcuseMissing(func(m *fleet.Member) bool {
-		mayReturn := view.MayReconnect(op.AwaitsMissingSince) && view.Process(m.AbsentSince).Liveness == fleet.Reconnecting
+		mayReturn := view.MayReconnect(op.awaitsMissingSince) && view.Process(m.AbsentSince).Liveness == fleet.Reconnecting
 		// Waived processes block nothing. They stay missing, so that a certificate lists them.
-		return !mayReturn && !op.Doc.IsWaived(m.Report.Identity.Service, m.Report.Identity.Color)
+		return !mayReturn && !op.doc.IsWaived(m.Report.Identity.Service, m.Report.Identity.Color)
 	})
 }
 
@@ -76,21 +76,21 @@ func (op *operation) timeLeftToReconnect() time.Duration {
 		return 0
 	}
 	var left time.Duration
-	op.Roster.WithLock(func(r *roster.Roster) {
+	op.roster.WithLock(func(r *roster.Roster) {
 		view := op.View(r)
-		left = min(time.Until(view.ReconnectDeadline(op.AwaitsMissingSince)), time.Until(view.Process(r.LastDisappearance()).Until))
+		left = min(time.Until(view.ReconnectDeadline(op.awaitsMissingSince)), time.Until(view.Process(r.LastDisappearance()).Until))
 	})
 	return left
 }
 
 // View returns the present view of the fleet. The caller holds the lock of the roster.
 func (op *operation) View(r *roster.Roster) fleet.View {
-	return r.View(op.Doc.Channel, op.Storage.Documents().State.OutageEnd(), time.Now())
+	return r.View(op.doc.Channel, op.store.Documents().State.OutageEnd(), time.Now())
 }
 
 // isOutage returns [fleet.View.IsOutage]. It needs no roster.
 func (op *operation) isOutage() bool {
-	return fleet.View{Now: time.Now(), OutageEnd: op.Storage.Documents().State.OutageEnd()}.IsOutage()
+	return fleet.View{Now: time.Now(), OutageEnd: op.store.Documents().State.OutageEnd()}.IsOutage()
 }
 
 // noBlockers is a condition that is always met. With it, ObserveProcesses asks the orchestrator as for a wait.
@@ -98,12 +98,12 @@ func noBlockers(*roster.Roster) []fleet.Blocker { return nil }
 
 // refreshInventory gets an answer that is newer than the disappearance of every missing process.
 func (op *operation) refreshInventory(ctx context.Context) []fleet.Blocker {
-	if op.Settings.Inventory == nil {
+	if op.settings.Inventory == nil {
 		return nil
 	}
 	var newest time.Time
-	op.Roster.WithLock(func(r *roster.Roster) { newest = r.LastDisappearance() })
-	if err := op.Settings.Inventory.refresh(ctx, newest); err != nil {
+	op.roster.WithLock(func(r *roster.Roster) { newest = r.LastDisappearance() })
+	if err := op.settings.Inventory.refresh(ctx, newest); err != nil {
 		return []fleet.Blocker{{Kind: fleet.KindUnreadable, Detail: message.OfError(err)}}
 	}
 	return nil
@@ -112,14 +112,14 @@ func (op *operation) refreshInventory(ctx context.Context) []fleet.Blocker {
 // saveRoster stores the roster. An error must stop only the start of a release and
 // Store.DeclareDead; other operations call TrySaveRoster.
 func (op *operation) saveRoster(ctx context.Context, now bool) error {
-	return op.Roster.Save(ctx, op.Storage.Documents(), op.Doc.Channel, now, op.Warn)
+	return op.roster.Save(ctx, op.store.Documents(), op.doc.Channel, now, op.Warn)
 }
 
 // trySaveRoster stores the roster like SaveRoster, but emits an event instead of returning an
 // error.
 func (op *operation) trySaveRoster(ctx context.Context, now bool) {
 	err := op.saveRoster(ctx, now)
-	if warned := op.Roster.HasSaveFailed.Swap(err != nil); err != nil && !warned && ctx.Err() == nil {
+	if warned := op.roster.HasSaveFailed.Swap(err != nil); err != nil && !warned && ctx.Err() == nil {
 		op.Warn(message.OfError(err))
 	}
 }
@@ -127,7 +127,7 @@ func (op *operation) trySaveRoster(ctx context.Context, now bool) {
 // compareColors compares the colours by the reports that the operation has read last. A missing process
 // counts with its last report, and makes its service unknown if there is none.
 func (op *operation) compareColors(ch *sdk.Channel) (c *difference.Comparison) {
-	op.Roster.WithLock(func(r *roster.Roster) {
+	op.roster.WithLock(func(r *roster.Roster) {
 		present, missing := r.PresentAndMissing()
 		missing = fleet.WithoutWaived(ch, missing)
 		var reports []sdk.Report
@@ -140,7 +140,7 @@ func (op *operation) compareColors(ch *sdk.Channel) (c *difference.Comparison) {
 			}
 		}
 		c = difference.Compare(ch, reports, func(service string, color sdk.Color) bool {
-			return ch.IsWaived(service, color) || !isUnknown[service] && op.Settings.mayHaveNoProcess(service, color)
+			return ch.IsWaived(service, color) || !isUnknown[service] && op.settings.mayHaveNoProcess(service, color)
 		})
 	})
 	return c

@@ -15,19 +15,19 @@ import (
 // collectProof collects the evidence that store.Check needs for the publish of next. It reads only the parts
 // that next needs.
 func (op *operation) collectProof(ctx context.Context, next *sdk.Channel) (p transition.Proof, err error) {
-	p.Forced = op.Settings.Force
-	if next.IsActive() && (!op.Doc.IsActive() || !transition.HaveSameServices(op.Doc.Channel, next)) {
-		if p.Claimed, err = op.Storage.ownsServices(ctx, next); err != nil {
+	p.Forced = op.settings.Force
+	if next.IsActive() && (!op.doc.IsActive() || !transition.HaveSameServices(op.doc.Channel, next)) {
+		if p.Claimed, err = op.store.ownsServices(ctx, next); err != nil {
 			return p, err
 		}
 	}
 	var entries []documents.Entry
 	for _, c := range sdk.Colors {
-		if !fleet.IsColorServing(op.Doc.Channel, c) || fleet.IsColorServing(next, c) {
+		if !fleet.IsColorServing(op.doc.Channel, c) || fleet.IsColorServing(next, c) {
 			continue
 		}
 		if entries == nil {
-			if entries, err = op.Storage.History(ctx, op.Doc.Name); err != nil && ctx.Err() == nil {
+			if entries, err = op.store.History(ctx, op.doc.Name); err != nil && ctx.Err() == nil {
 				op.Warn(message.OfError(err))
 			}
 		}
@@ -39,12 +39,12 @@ func (op *operation) collectProof(ctx context.Context, next *sdk.Channel) (p tra
 // provenServingRevision returns a revision at which all processes of the colour have converged, if the
 // colour has been in since then. Otherwise it returns 0.
 func (op *operation) provenServingRevision(entries []documents.Entry, color sdk.Color) int64 {
-	since, at := firstServingRevision(entries, op.Doc, color, op.Storage.state.history.parse), int64(0)
-	op.Roster.WithLock(func(r *roster.Roster) { at = r.LowestConvergedRevision(op.Doc.Channel, color) })
+	since, at := firstServingRevision(entries, op.doc, color, op.store.state.history.parse), int64(0)
+	op.roster.WithLock(func(r *roster.Roster) { at = r.LowestConvergedRevision(op.doc.Channel, color) })
 	if since == 0 || at < since {
 		return 0
 	}
-	return min(at, op.Doc.Revision)
+	return min(at, op.doc.Revision)
 }
 
 // firstServingRevision returns the first revision since which the colour has been in without a break, up

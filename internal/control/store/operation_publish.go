@@ -17,13 +17,13 @@ func (op *operation) Publish(ctx context.Context, next *sdk.Channel, stepErr err
 	if err := op.setFence(next); err != nil {
 		return err
 	}
-	if next = op.Settings.withCourse(next); !next.IsActive() {
+	if next = op.settings.withCourse(next); !next.IsActive() {
 		next.Waived, next.Release.Back = nil, false
 	}
-	if !next.IsActive() || op.Settings.AllowNeutral {
+	if !next.IsActive() || op.settings.AllowNeutral {
 		next.Barred = nil
 	}
-	allowAnyVersion(next, func(string) bool { return op.Settings.AllowMixedVersions })
+	allowAnyVersion(next, func(string) bool { return op.settings.AllowMixedVersions })
 	op.recordComparison(next)
 	op.recordReporting(next)
 	return op.publishKeepingFence(ctx, next, note)
@@ -31,7 +31,7 @@ func (op *operation) Publish(ctx context.Context, next *sdk.Channel, stepErr err
 
 // publishKeepingFence publishes a change that does not fence off the process that runs the release.
 func (op *operation) publishKeepingFence(ctx context.Context, next *sdk.Channel, note message.Message) error {
-	next.Drains = transition.RemainingDrains(op.Doc.Channel, next)
+	next.Drains = transition.RemainingDrains(op.doc.Channel, next)
 	if c := next.Standby; c != sdk.Neutral && (next.StageOf(c) != sdk.Registered || !next.Drains.Of(c).Since.IsZero()) {
 		next.Standby = sdk.Neutral
 	}
@@ -39,13 +39,13 @@ func (op *operation) publishKeepingFence(ctx context.Context, next *sdk.Channel,
 	if err != nil {
 		return err
 	}
-	if err := transition.Check(op.Doc.Channel, next, proof); err != nil {
+	if err := transition.Check(op.doc.Channel, next, proof); err != nil {
 		return err
 	}
-	doc, err := op.Storage.publishChannel(ctx, next, op.Doc.Text, note)
+	doc, err := op.store.publishChannel(ctx, next, op.doc.Text, note)
 	if doc.Channel != nil {
-		doc.Channel = op.Settings.withCourse(doc.Channel)
-		op.Doc, op.documentCheckedAt = doc, time.Now()
+		doc.Channel = op.settings.withCourse(doc.Channel)
+		op.doc, op.documentCheckedAt = doc, time.Now()
 	}
 	return err
 }
@@ -53,20 +53,20 @@ func (op *operation) publishKeepingFence(ctx context.Context, next *sdk.Channel,
 // setFence sets the fence of the next document. It returns an error if the current document has a
 // higher fence than this runner.
 func (op *operation) setFence(next *sdk.Channel) error {
-	switch now := op.Doc.Release.Fence; {
-	case op.Settings.Fence == 0 && now > 0:
+	switch now := op.doc.Release.Fence; {
+	case op.settings.Fence == 0 && now > 0:
 		next.Release.Fence, next.Release.ByHand = now+1, true
-	case now > op.Settings.Fence:
-		return textOlderToken.NewError(op.Doc.Name, op.Doc.Revision, op.Doc.Publish.By, now, op.Settings.Fence, ErrFenced)
+	case now > op.settings.Fence:
+		return textOlderToken.NewError(op.doc.Name, op.doc.Revision, op.doc.Publish.By, now, op.settings.Fence, ErrFenced)
 	default:
-		next.Release.Fence, next.Release.ByHand = op.Settings.Fence, false
+		next.Release.Fence, next.Release.ByHand = op.settings.Fence, false
 	}
 	return nil
 }
 
 // requestNewReports makes every process send a new report, and waits for the reports.
 func (op *operation) requestNewReports(ctx context.Context, note message.Message) error {
-	next, err := transition.RequestReports(op.Doc.Channel)
+	next, err := transition.RequestReports(op.doc.Channel)
 	if err := op.Publish(ctx, next, err, note); err != nil {
 		return err
 	}
@@ -77,7 +77,7 @@ func (op *operation) requestNewReports(ctx context.Context, note message.Message
 // which work follows the share.
 func (op *operation) recordComparison(next *sdk.Channel) {
 	var ramps func(kind, service, name string) bool
-	if course := op.Settings.Course; course != nil {
+	if course := op.settings.Course; course != nil {
 		if ramps = rampsIn(course, next); ramps == nil {
 			next.WorkRamp = nil
 		}

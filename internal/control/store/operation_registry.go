@@ -11,15 +11,15 @@ import (
 
 // ReadRegistry reads the registry and records the hosts of its instances in the roster.
 func (op *operation) ReadRegistry(ctx context.Context) error {
-	if op.Settings.ListInstances == nil {
+	if op.settings.ListInstances == nil {
 		return nil
 	}
-	all, err := op.Storage.RegisteredInstances(ctx, op.Doc.Services)
+	all, err := op.store.RegisteredInstances(ctx, op.doc.Services)
 	if err != nil {
-		return message.AboutChannel.NewError(op.Doc.Name, err)
+		return message.AboutChannel.NewError(op.doc.Name, err)
 	}
 	var hosts map[string]int
-	op.ListedAddresses, hosts = summarizeInstances(all)
+	op.listedAddresses, hosts = summarizeInstances(all)
 	records := 0
 	for _, list := range all {
 		records += len(list)
@@ -27,7 +27,7 @@ func (op *operation) ReadRegistry(ctx context.Context) error {
 			op.rememberHost(i.Color, hostOf(i))
 		}
 	}
-	op.Roster.WithLock(func(r *roster.Roster) {
+	op.roster.WithLock(func(r *roster.Roster) {
 		r.SetRegisteredHosts(hosts)
 		r.RegisteredInstanceCount = records
 	})
@@ -64,8 +64,8 @@ func (op *operation) rememberHost(color sdk.Color, host string) {
 	if color == sdk.Neutral {
 		return
 	}
-	if op.RegisteredHosts.Of(color) == nil {
-		op.RegisteredHosts = op.RegisteredHosts.With(color, map[string]bool{})
+	if op.registeredHosts.Of(color) == nil {
+		op.registeredHosts = op.registeredHosts.With(color, map[string]bool{})
 	}
-	op.RegisteredHosts.Of(color)[host] = true
+	op.registeredHosts.Of(color)[host] = true
 }

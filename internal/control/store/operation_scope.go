@@ -18,21 +18,21 @@ import (
 // findCallers reads all reports once, to find the services that the release does not depend on. During a release
 // it only adds callers. The next publish records the result.
 func (op *operation) findCallers(ctx context.Context) {
-	candidates := op.Scope.Unrelated
-	if !op.Doc.IsActive() {
-		candidates = slices.DeleteFunc(slices.Sorted(maps.Keys(op.Storage.listedServices(ctx))), op.Doc.Has)
+	candidates := op.scope.Unrelated
+	if !op.doc.IsActive() {
+		candidates = slices.DeleteFunc(slices.Sorted(maps.Keys(op.store.listedServices(ctx))), op.doc.Has)
 	}
 	if len(candidates) == 0 {
 		return
 	}
-	reports, err := op.Storage.readScope(ctx, reporting.Scope{})
+	reports, err := op.store.readScope(ctx, reporting.Scope{})
 	unreadable := reportread.Services(err)
-	op.Scope = reporting.FindScope(op.Settings.extendServices(slices.Clone(op.Doc.Services)), candidates, unreadable, reports)
-	if ignored := slices.DeleteFunc(unreadable, op.Scope.Includes); len(ignored) > 0 {
+	op.scope = reporting.FindScope(op.settings.extendServices(slices.Clone(op.doc.Services)), candidates, unreadable, reports)
+	if ignored := slices.DeleteFunc(unreadable, op.scope.Includes); len(ignored) > 0 {
 		op.Warn(textForeignReportsUnreadable.New(strings.Join(ignored, ", ")))
 	}
 	// The release does not wait for these reports, so the next publish may come before they are all written.
-	op.Scope.Jitter = sdk.Duration(jitter.Advise(op.Scope.Processes*3/2, jitter.WritesPerSecond))
+	op.scope.Jitter = sdk.Duration(jitter.Advise(op.scope.Processes*3/2, jitter.WritesPerSecond))
 }
 
 // recordReporting writes into the next document how much the processes report.
@@ -40,33 +40,33 @@ func (op *operation) recordReporting(next *sdk.Channel) {
 	switch {
 	case !next.IsActive():
 		if next.Reporting, next.Release.Trial = nil, sdk.Neutral; next.Release.Jitter > 0 {
-			next.Release.Jitter = max(next.Release.Jitter, op.Scope.Jitter) // all processes use it from now on
+			next.Release.Jitter = max(next.Release.Jitter, op.scope.Jitter) // all processes use it from now on
 		}
 	case op.hasReports:
-		op.Roster.WithLock(func(r *roster.Roster) {
+		op.roster.WithLock(func(r *roster.Roster) {
 			present, _ := r.PresentAndMissing()
 			reports := make([]*sdk.Report, len(present))
 			for i, m := range present {
 				reports[i] = &m.Report
 			}
-			next.Reporting = reporting.Allot(next, reports, op.Scope)
+			next.Reporting = reporting.Allot(next, reports, op.scope)
 		})
 	}
 }
 
 // readReports reads the reports in the scope, and the stored roster if [loadOperation] has left that out.
 func (op *operation) readReports(ctx context.Context) ([]sdk.Report, error) {
-	reports, err := op.Storage.ReadReports(ctx, op.Scope)
-	scope := op.Storage.excludeUnreadable(ctx, op.Doc.Channel, op.Scope, err)
+	reports, err := op.store.ReadReports(ctx, op.scope)
+	scope := op.store.excludeUnreadable(ctx, op.doc.Channel, op.scope, err)
 	if op.isRosterIncomplete {
-		stored, err := op.Storage.loadRoster(ctx, op.Doc.Channel)
+		stored, err := op.store.loadRoster(ctx, op.doc.Channel)
 		if err != nil {
 			return nil, err
 		}
 		op.isRosterIncomplete = false
-		op.Roster.WithLock(func(r *roster.Roster) { r.MergeStored(stored) })
+		op.roster.WithLock(func(r *roster.Roster) { r.MergeStored(stored) })
 	}
-	op.Roster.WithLock(func(r *roster.Roster) { r.KeepServices(scope.Includes) })
+	op.roster.WithLock(func(r *roster.Roster) { r.KeepServices(scope.Includes) })
 	return scope.Select(reports, err)
 }
 
@@ -77,13 +77,13 @@ const urgentReadLimit = 700 * time.Millisecond
 // large channel, it first checks the services that it can read in a short time. It reads all reports only if one of
 // them seems down, because a caller outside the channel may still reach that service.
 func (op *operation) DownServices(ctx context.Context, color sdk.Color) (down []fleet.Blocker) {
-	if reporting.IsLarge(op.Doc.Channel) {
+	if reporting.IsLarge(op.doc.Channel) {
 		if down = op.quickDownServices(ctx, color); len(down) == 0 {
 			return nil
 		}
 	}
 	if unreadable, _ := op.observeProcesses(ctx, nil); len(unreadable) == 0 {
-		op.Roster.WithLock(func(r *roster.Roster) { down = r.DownServiceBlockers(op.Doc.Channel, color, op.RequiredProcesses) })
+		op.roster.WithLock(func(r *roster.Roster) { down = r.DownServiceBlockers(op.doc.Channel, color, op.RequiredProcesses) })
 	}
 	return down
 }
@@ -91,8 +91,8 @@ func (op *operation) DownServices(ctx context.Context, color sdk.Color) (down []
 func (op *operation) quickDownServices(ctx context.Context, color sdk.Color) []fleet.Blocker {
 	ctx, cancel := context.WithTimeout(ctx, urgentReadLimit)
 	defer cancel()
-	reports, err := op.Storage.backend.Agents(reportread.WithSelection(ctx, op.Doc.Has))
+	reports, err := op.store.backend.Agents(reportread.WithSelection(ctx, op.doc.Has))
 	seen := fleet.NewRoster()
 	seen.Observe(time.Now(), reports)
-	return fleet.WithoutUnreadable(seen.DownServiceBlockers(op.Doc.Channel, color, op.RequiredProcesses), err)
+	return fleet.WithoutUnreadable(seen.DownServiceBlockers(op.doc.Channel, color, op.RequiredProcesses), err)
 }

@@ -14,11 +14,11 @@ const maxReportedTimeout = 20 * time.Second
 // maxCallTransitTime returns how long a call can be on its way without being counted. Reports only raise
 // the default, because HTTP clients and callers without the SDK report no timeout.
 func (op *operation) maxCallTransitTime() time.Duration {
-	if op.Settings.IsTransitTimeSet {
-		return op.Settings.TransitTime
+	if op.settings.IsTransitTimeSet {
+		return op.settings.TransitTime
 	}
 	timeout := DefaultClientTimeout
-	op.Roster.WithLock(func(r *roster.Roster) {
+	op.roster.WithLock(func(r *roster.Roster) {
 		present, _ := r.PresentAndMissing()
 		for _, m := range present {
 			sections, _ := sdk.ReadSections[struct{ ClientTimeout time.Duration }](&m.Report, "rpc") // unreadable counts as none

@@ -12,11 +12,11 @@ import (
 // checkBeginning returns an error if the release of an idle channel must not begin. Otherwise it returns the facts
 // that it has read, for [awaitBeginning].
 func checkBeginning(ctx context.Context, op *operation) (stepFacts, error) {
-	facts, err := readFactsForBeginning(ctx, op.Storage, op.Doc.Channel, op.Reports, op.Unreadable)
+	facts, err := readFactsForBeginning(ctx, op.store, op.doc.Channel, op.reports, op.unreadable)
 	if err != nil {
 		return nil, err
 	}
-	op.Roster.WithLock(func(r *roster.Roster) { err = newRefusal(op.Doc.Channel, op.Findings(r, preflight.Begin, facts)) })
+	op.roster.WithLock(func(r *roster.Roster) { err = newRefusal(op.doc.Channel, op.Findings(r, preflight.Begin, facts)) })
 	return facts, err
 }
 
@@ -27,9 +27,9 @@ func awaitBeginning(ctx context.Context, op *operation, facts stepFacts) error {
 
 // awaitDrain returns an error if a colour must not be drained, and otherwise waits until no finding blocks the drain.
 func awaitDrain(ctx context.Context, op *operation) error {
-	releasedMixed := findReleasedMixed(ctx, op.Storage, op.Doc.Channel, op.Reports)
+	releasedMixed := findReleasedMixed(ctx, op.store, op.doc.Channel, op.reports)
 	facts := func(_ *preflight.Snapshot, c *preflight.Channel) { c.ReleasedMixed = releasedMixed }
-	if err := op.Check(ctx, preflight.Drain, facts); err != nil || op.Settings.ListInstances == nil {
+	if err := op.Check(ctx, preflight.Drain, facts); err != nil || op.settings.ListInstances == nil {
 		return err
 	}
 	return await(ctx, op, waitAllReports.New(), preflight.Drain, facts)

@@ -65,7 +65,7 @@ func (s *Store) DeclareDead(ctx context.Context, channel, reason string, boots .
 			return fmt.Errorf("channel %s: %w: %q; the missing processes are: %s", channel, errNotMissing, boot, cmp.Or(strings.Join(names, ", "), "none"))
 		}
 	}
-	op.Roster.WithLock(func(r *roster.Roster) {
+	op.roster.WithLock(func(r *roster.Roster) {
 		for _, boot := range boots {
 			r.DeclareDead(boot, s.settings.Author, reason)
 		}

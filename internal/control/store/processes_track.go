@@ -21,11 +21,11 @@ type Observation struct {
 
 func observe(ctx context.Context, op *operation) Observation {
 	op.observeProcesses(ctx, nil)
-	o := Observation{Reports: op.Reports, Unreadable: op.Unreadable}
-	op.Roster.WithLock(func(r *roster.Roster) {
+	o := Observation{Reports: op.reports, Unreadable: op.unreadable}
+	op.roster.WithLock(func(r *roster.Roster) {
 		o.View = op.View(r)
 		if o.Unreadable == nil {
-			o.Faults = findFaults(op.Storage, r, op.Doc.Channel)
+			o.Faults = findFaults(op.store, r, op.doc.Channel)
 		}
 	})
 	o.Faults = slices.DeleteFunc(o.Faults, func(f fleet.Blocker) bool {
@@ -57,7 +57,7 @@ func (s *Store) Observe(ctx context.Context, channel string) (Observation, error
 // [Status.Faults]. A colour is not down while its processes may only be reconnecting.
 func (s *Store) TrackProcesses(ctx context.Context, channel string) (faults []fleet.Blocker, err error) {
 	op, err := loadOperation(ctx, s, channel)
-	if err != nil || !op.Doc.IsActive() {
+	if err != nil || !op.doc.IsActive() {
 		return nil, err
 	}
 	faults = observe(ctx, op).Faults
@@ -76,7 +76,7 @@ func (s *Store) CompleteReports(ctx context.Context, channel string) ([]sdk.Repo
 	}
 	var reports []sdk.Report
 	blockers, _ := op.observeProcesses(ctx, nil)
-	op.Roster.WithLock(func(r *roster.Roster) {
+	op.roster.WithLock(func(r *roster.Roster) {
 		present, _ := r.PresentAndMissing()
 		for _, m := range present {
 			reports = append(reports, m.Report)

@@ -60,7 +60,7 @@ func (e *publishModel) converge(boot string, revision int64) {
 func (e *publishModel) step() {
 	color := rapid.SampledFrom(sdk.Colors[:]).Draw(e.t, "color")
 	n, m := rapid.IntRange(-1, 3).Draw(e.t, "blue"), rapid.IntRange(0, 3).Draw(e.t, "green")
-	cur := e.op.Doc.Channel
+	cur := e.op.doc.Channel
 	steps := []func() (*sdk.Channel, error){
 		func() (*sdk.Channel, error) { return transition.Activate(cur, sdk.Release{}) },
 		func() (*sdk.Channel, error) { return transition.RegisterColor(cur, color) },
@@ -78,13 +78,13 @@ func (e *publishModel) step() {
 	}
 	next, err := steps[rapid.IntRange(0, len(steps)-1).Draw(e.t, "step")]()
 	if err = e.op.Publish(context.Background(), next, err, message.Text("step")); err != nil {
-		if e.op.Doc.Channel != cur {
+		if e.op.doc.Channel != cur {
 			e.t.Fatalf("refused, but published: %v", err)
 		}
 		return
 	}
-	e.checkPublish(cur, e.op.Doc)
-	e.docs = append(e.docs, e.op.Doc.Channel)
+	e.checkPublish(cur, e.op.doc)
+	e.docs = append(e.docs, e.op.doc.Channel)
 }
 
 // checkPublish checks the publish with its own implementation of the rules.
@@ -170,7 +170,7 @@ func TestNoSequenceOfStepsBreaksPublishRules(t *testing.T) {
 		for range rapid.IntRange(20, 120).Draw(t, "events") {
 			boots := slices.Sorted(maps.Keys(e.reports))
 			boot := rapid.SampledFrom(boots).Draw(t, "boot")
-			top := e.op.Doc.Revision
+			top := e.op.doc.Revision
 			switch rapid.IntRange(0, 11).Draw(t, "event") {
 			case 0, 1: // one process converges at any revision
 				rev := rapid.Int64Range(0, top).Draw(t, "revision")

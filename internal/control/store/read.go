@@ -95,7 +95,6 @@ func (s *Store) Rules(ctx context.Context) (*sdk.Rules, error) {
 }
 
 // KnownServices returns the services that a channel lists or a process reports, sorted.
-// Store.KnownServices has the details.
 func (s *Store) KnownServices(ctx context.Context) ([]string, error) {
 	rules, err := s.Rules(ctx)
 	if err != nil {

@@ -33,44 +33,44 @@ func (s *Store) Activate(ctx context.Context, channel string, release sdk.Releas
 	if err != nil {
 		return Doc{}, err
 	}
-	if !op.Doc.IsActive() {
+	if !op.doc.IsActive() {
 		op.findCallers(ctx)
 		op.observeProcesses(ctx, nil)
-		op.Roster.WithLock(func(r *roster.Roster) { r.BeginRelease(op.Doc.Revision + 1) })
-		next, err := transition.Activate(op.Doc.Channel, release)
+		op.roster.WithLock(func(r *roster.Roster) { r.BeginRelease(op.doc.Revision + 1) })
+		next, err := transition.Activate(op.doc.Channel, release)
 		if err != nil {
-			return op.Doc, err
+			return op.doc, err
 		}
 		next.Services = s.settings.extendServices(next.Services)
 		facts, err := checkAndClaimServices(ctx, op, next)
 		if err != nil {
-			return op.Doc, err
+			return op.doc, err
 		}
 		if err := awaitBeginning(ctx, op, facts); err != nil { // nothing was published: give the claims back, so that another channel can have the services
 			cleanup, cancel := grace.Extend(ctx, cleanupTimeout)
 			defer cancel()
-			return op.Doc, errors.Join(err, s.releaseClaims(cleanup, op.Doc.Channel))
+			return op.doc, errors.Join(err, s.releaseClaims(cleanup, op.doc.Channel))
 		}
 		if release.Jitter == 0 {
 			if next.Release.Jitter, err = chooseJitter(ctx, op); err != nil {
-				return op.Doc, err
+				return op.doc, err
 			}
 		}
 		recordVersions(op, next, sdk.Colors[:]...)
 		if err := op.saveRoster(ctx, true); err != nil { // before the first publish, so that no process of the release is forgotten
-			return op.Doc, err
+			return op.doc, err
 		}
 		if err := op.Publish(ctx, next, nil, noteActivate.New()); err != nil {
-			return op.Doc, err
+			return op.doc, err
 		}
-		if err := s.claimServices(ctx, op.Doc.Channel); err != nil { // again: a finish of the previous release may have given the claims back
-			return op.Doc, err
+		if err := s.claimServices(ctx, op.doc.Channel); err != nil { // again: a finish of the previous release may have given the claims back
+			return op.doc, err
 		}
 	}
 	if err := op.awaitConverged(ctx); err != nil {
-		return op.Doc, err
+		return op.doc, err
 	}
-	return op.Doc, op.Delay(ctx, msgEarlierRequests.New(), op.maxCallTransitTime())
+	return op.doc, op.Delay(ctx, msgEarlierRequests.New(), op.maxCallTransitTime())
 }
 
 // Reserve claims the services of an idle channel for a release that begins now. It returns the
@@ -82,7 +82,7 @@ func (s *Store) Reserve(ctx context.Context, channel string) error {
 		return err
 	}
 	op.observeProcesses(ctx, nil)
-	next := op.Doc.Clone()
+	next := op.doc.Clone()
 	next.Services = s.settings.extendServices(next.Services)
 	_, err = checkAndClaimServices(ctx, op, next)
 	return err
@@ -94,7 +94,7 @@ func checkAndClaimServices(ctx context.Context, op *operation, next *sdk.Channel
 	if err != nil {
 		return nil, err
 	}
-	return facts, op.Storage.claimServices(ctx, next)
+	return facts, op.store.claimServices(ctx, next)
 }
 
 // Reactivate lets another release continue in an active channel, with the present shares and
@@ -104,24 +104,24 @@ func (s *Store) Reactivate(ctx context.Context, channel string, release sdk.Rele
 	if err != nil {
 		return Doc{}, err
 	}
-	if !op.Doc.IsActive() {
+	if !op.doc.IsActive() {
 		return s.Activate(ctx, channel, release)
 	}
 	op.observeProcesses(ctx, nil)
 	if err := op.Check(ctx, preflight.Begin, nil); err != nil {
-		return op.Doc, err
+		return op.doc, err
 	}
-	next := transition.NextRevision(op.Doc.Channel)
+	next := transition.NextRevision(op.doc.Channel)
 	next.Release.ID, next.Release.Stable, next.Release.Jitter = release.ID, release.Stable, cmp.Or(release.Jitter, next.Release.Jitter)
 	next.Services = s.settings.extendServices(next.Services)
 	completeVersions(op, next, release.Stable)
 	if err := s.claimServices(ctx, next); err != nil {
-		return op.Doc, err
+		return op.doc, err
 	}
 	if err := op.Publish(ctx, next, nil, noteContinue.New(release.ID)); err != nil {
-		return op.Doc, err
+		return op.doc, err
 	}
-	return op.Doc, op.awaitConverged(ctx)
+	return op.doc, op.awaitConverged(ctx)
 }
 
 // Fence writes the store's fence into the channel's document, if the document has another one.
@@ -131,11 +131,11 @@ func (s *Store) Fence(ctx context.Context, channel string) (Doc, error) {
 	if err != nil {
 		return Doc{}, err
 	}
-	if op.Doc.Release.Fence == s.settings.Fence {
-		return op.Doc, nil
+	if op.doc.Release.Fence == s.settings.Fence {
+		return op.doc, nil
 	}
-	next, err := transition.RequestReports(op.Doc.Channel)
-	return op.Doc, op.Publish(ctx, next, err, noteFence.New())
+	next, err := transition.RequestReports(op.doc.Channel)
+	return op.doc, op.Publish(ctx, next, err, noteFence.New())
 }
 
 // minJitter stands for no random delay in a channel's document, because 0 there means that the
@@ -146,12 +146,12 @@ const minJitter = sdk.Duration(time.Millisecond)
 // release causes. It depends on the number of processes and registry records that are written. It
 // returns 0 if an operator has set the limit for all processes.
 func chooseJitter(ctx context.Context, op *operation) (sdk.Duration, error) {
-	ix, err := op.Storage.Index(ctx)
+	ix, err := op.store.Index(ctx)
 	if err != nil || ix.Settings.JitterMax != nil {
 		return 0, err
 	}
 	writers := 0
-	op.Roster.WithLock(func(r *roster.Roster) {
+	op.roster.WithLock(func(r *roster.Roster) {
 		present, _ := r.PresentAndMissing()
 		writers = max(len(present), r.RegisteredInstanceCount)
 	})

@@ -25,17 +25,17 @@ func (s *Store) Close(ctx context.Context, channel string, color sdk.Color) (*Ce
 	if err != nil {
 		return nil, err
 	}
-	if err := transition.CheckActive(op.Doc.Channel, color); err != nil {
+	if err := transition.CheckActive(op.doc.Channel, color); err != nil {
 		return nil, err
 	}
-	if err := transition.CheckOtherColorIsFull(op.Doc.Channel, color); err != nil {
+	if err := transition.CheckOtherColorIsFull(op.doc.Channel, color); err != nil {
 		return nil, err
 	}
 	d := newDrain(op, color)
-	if op.Doc.IsWithdrawn(color) {
+	if op.doc.IsWithdrawn(color) {
 		return finishWithdrawal(ctx, op, color)
 	}
-	if op.Doc.Stage.Of(color) != sdk.Out {
+	if op.doc.Stage.Of(color) != sdk.Out {
 		op.findCallers(ctx)
 		if err := awaitNoFaults(ctx, op, exclusiveShare(color.Other())); err != nil {
 			return nil, err
@@ -100,10 +100,10 @@ func (s *Store) Abort(ctx context.Context, channel string, color sdk.Color, hard
 	if err != nil {
 		return cert, err
 	}
-	if op.Settings.Fence == 0 { // a runner stores such code with its release
+	if op.settings.Fence == 0 { // a runner stores such code with its release
 		err = checkUnstoppedCode(op, color)
 	}
-	if !op.Settings.AllowMixedVersions {
+	if !op.settings.AllowMixedVersions {
 		err = errors.Join(err, checkVersionsAfterAbort(op, color.Other()))
 	}
 	return cert, err
@@ -112,12 +112,12 @@ func (s *Store) Abort(ctx context.Context, channel string, color sdk.Color, hard
 // checkUnstoppedCode returns an error if the code of an aborted colour still works. Without a plan, only its version
 // tells that code from the one of the remaining colour.
 func checkUnstoppedCode(op *operation, aborted sdk.Color) error {
-	if op.Doc.Versions == nil {
+	if op.doc.Versions == nil {
 		return nil
 	}
-	remaining := op.Doc.Versions.Of(aborted.Other())
+	remaining := op.doc.Versions.Of(aborted.Other())
 	var found preflight.Findings
-	op.Roster.WithLock(func(r *roster.Roster) {
+	op.roster.WithLock(func(r *roster.Roster) {
 		found = op.Findings(r, preflight.Back, func(s *preflight.Snapshot, _ *preflight.Channel) {
 			s.IsWayBack = true
 			s.MayHaveNewCode = func(id sdk.Identity) bool { return remaining[id.Service] != "" && id.Version != remaining[id.Service] }
@@ -126,16 +126,16 @@ func checkUnstoppedCode(op *operation, aborted sdk.Color) error {
 	if len(found) == 0 {
 		return nil
 	}
-	return textAbortedWithFindings.NewError(op.Doc.Name, message.Color(aborted), found.Message())
+	return textAbortedWithFindings.NewError(op.doc.Name, message.Color(aborted), found.Message())
 }
 
 // withdraw publishes the first step of an abort with its deadline, unless the rules already have it. It returns an
 // error if the other colour lacks a service, so that the last processes of that service stay in.
 func withdraw(ctx context.Context, op *operation, color sdk.Color, hard bool) error {
-	if err := transition.CheckActive(op.Doc.Channel, color); err != nil {
+	if err := transition.CheckActive(op.doc.Channel, color); err != nil {
 		return err
 	}
-	if op.Doc.Stage.Of(color) == sdk.Out {
+	if op.doc.Stage.Of(color) == sdk.Out {
 		return publishWithdrawal(ctx, op, color, false)
 	}
 	letCallersReconnect(op, color.Other())
@@ -153,7 +153,7 @@ func withdraw(ctx context.Context, op *operation, color sdk.Color, hard bool) er
 	if err := publishWithdrawal(ctx, op, color, false); err != nil {
 		return err
 	}
-	return transition.NewRuleError(transition.RuleS2, op.Doc.Channel, textCannotDrain.NewError(message.Color(color), fleet.DescribeAll(down)))
+	return transition.NewRuleError(transition.RuleS2, op.doc.Channel, textCannotDrain.NewError(message.Color(color), fleet.DescribeAll(down)))
 }
 
 func publishWithdrawal(ctx context.Context, op *operation, color sdk.Color, hard bool) error {
@@ -161,12 +161,12 @@ func publishWithdrawal(ctx context.Context, op *operation, color sdk.Color, hard
 	if hard {
 		op.observeProcesses(ctx, noBlockers) // dead processes must not count in the proof that the other colour serves
 		step, note = transition.AbortImmediately, noteAbortHard
-	} else if op.Doc.IsWithdrawn(color) {
+	} else if op.doc.IsWithdrawn(color) {
 		return nil
 	} else if err := awaitOpenedColor(ctx, op, color.Other()); err != nil {
 		return err
 	}
-	next, err := step(op.Doc.Channel, color)
+	next, err := step(op.doc.Channel, color)
 	if err != nil {
 		return err
 	}
@@ -178,8 +178,8 @@ func publishWithdrawal(ctx context.Context, op *operation, color sdk.Color, hard
 // after an outage that this command has not seen, and their requests would mix old and new code. The traffic has moved
 // by then, so users lose no time, unless the remaining colour is waived too: it has the same code, and must be deployed.
 func letCallersReconnect(op *operation, remaining sdk.Color) {
-	if slices.ContainsFunc(op.Doc.Services, func(service string) bool { return !op.Doc.IsWaived(service, remaining) }) {
-		op.AwaitsMissingSince = time.Now()
+	if slices.ContainsFunc(op.doc.Services, func(service string) bool { return !op.doc.IsWaived(service, remaining) }) {
+		op.awaitsMissingSince = time.Now()
 	}
 }
 
@@ -190,14 +190,14 @@ const openedColorLimit = 30 * time.Second
 // runner that has opened it may still wait for that, or may have died. Without the wait, requests would
 // mix old and new code. Processes of the aborted colour, and missing ones, cause no delay.
 func awaitOpenedColor(ctx context.Context, op *operation, color sdk.Color) error {
-	if op.Doc.Stage.Of(color) != sdk.Registered || op.Doc.DrainedColor() == color || op.Settings.Force {
+	if op.doc.Stage.Of(color) != sdk.Registered || op.doc.DrainedColor() == color || op.settings.Force {
 		return nil
 	}
 	limited, cancel := context.WithTimeout(ctx, openedColorLimit)
 	defer cancel()
-	isAborted := func(b fleet.Blocker) bool { return b.Color == color.Other() && op.Doc.Has(b.Service) }
+	isAborted := func(b fleet.Blocker) bool { return b.Color == color.Other() && op.doc.Has(b.Service) }
 	// The abort goes on in any case. Its publish detects a replaced document.
-	_ = op.Await(limited, waitConverged.New(), op.Settings.Timeout, func(r *roster.Roster) []fleet.Blocker {
+	_ = op.Await(limited, waitConverged.New(), op.settings.Timeout, func(r *roster.Roster) []fleet.Blocker {
 		return slices.DeleteFunc(op.convergenceBlockers(r), func(b fleet.Blocker) bool {
 			return isAborted(b) || b.Kind != fleet.KindBlind && b.Kind != fleet.KindBehind
 		})
@@ -210,13 +210,13 @@ func awaitOpenedColor(ctx context.Context, op *operation, color sdk.Color) error
 // a plan only warns of a service that the release has not changed.
 func checkVersionsAfterAbort(op *operation, color sdk.Color) error {
 	var unused, patched, serving []fleet.Blocker
-	op.Roster.WithLock(func(r *roster.Roster) {
-		for _, b := range fleet.SortBlockers(r.WrongVersionBlockers(op.Doc.Channel, color)) {
-			isUnchanged := op.Doc.Versions.Blue[b.Service] == op.Doc.Versions.Green[b.Service]
+	op.roster.WithLock(func(r *roster.Roster) {
+		for _, b := range fleet.SortBlockers(r.WrongVersionBlockers(op.doc.Channel, color)) {
+			isUnchanged := op.doc.Versions.Blue[b.Service] == op.doc.Versions.Green[b.Service]
 			switch {
-			case r.HasExpectedVersion(op.Doc.Channel, b.Service, color):
+			case r.HasExpectedVersion(op.doc.Channel, b.Service, color):
 				unused = append(unused, b)
-			case isUnchanged && op.Settings.protectsUsers():
+			case isUnchanged && op.settings.protectsUsers():
 				patched = append(patched, b)
 			default:
 				serving = append(serving, b)
@@ -230,7 +230,7 @@ func checkVersionsAfterAbort(op *operation, color sdk.Color) error {
 		op.Warn(textUndeployedVersion.New(fleet.DescribeAll(patched)))
 	}
 	if len(serving) > 0 {
-		return textOldCodeUnreached.NewError(op.Doc.Name, message.Color(color.Other()), fleet.DescribeAll(serving))
+		return textOldCodeUnreached.NewError(op.doc.Name, message.Color(color.Other()), fleet.DescribeAll(serving))
 	}
 	return nil
 }

@@ -25,29 +25,29 @@ func (s *Store) Finish(ctx context.Context, channel string) (Doc, error) {
 	}
 	skipUnusedServices(ctx, op)
 	if err := refuseIfOtherOperatorDrains(ctx, op, sdk.Colors[:]...); err != nil {
-		return op.Doc, err
+		return op.doc, err
 	}
-	if op.Doc.IsActive() {
+	if op.doc.IsActive() {
 		if err := publishEqualShares(ctx, op); err != nil {
-			return op.Doc, err
+			return op.doc, err
 		}
-		next, err := transition.Deactivate(op.Doc.Channel)
+		next, err := transition.Deactivate(op.doc.Channel)
 		if err == nil {
 			next.Services = remainingServices(op)
 		}
 		if err := op.Publish(ctx, next, err, noteFinish.New()); err != nil {
-			return op.Doc, err
+			return op.doc, err
 		}
 	}
 	// An idle channel has no roster in which a missing process could be declared dead. Its last rules were 1:1.
-	if err := op.Await(ctx, waitConverged.New(), op.Settings.Timeout, op.blockersOfPresent); err != nil {
-		return op.Doc, err
+	if err := op.Await(ctx, waitConverged.New(), op.settings.Timeout, op.blockersOfPresent); err != nil {
+		return op.doc, err
 	}
-	return op.Doc, s.releaseClaims(ctx, op.Doc.Channel)
+	return op.doc, s.releaseClaims(ctx, op.doc.Channel)
 }
 
 func publishEqualShares(ctx context.Context, op *operation) error {
-	next, err := transition.EqualizeShares(op.Doc.Channel)
+	next, err := transition.EqualizeShares(op.doc.Channel)
 	if err != nil {
 		return err
 	}
@@ -57,7 +57,7 @@ func publishEqualShares(ctx context.Context, op *operation) error {
 	if err := op.Check(ctx, preflight.Finish, nil); err != nil {
 		return err
 	}
-	if op.Doc.Stage == next.Stage && op.Doc.Share == next.Share {
+	if op.doc.Stage == next.Stage && op.doc.Share == next.Share {
 		return nil
 	}
 	if err := op.Publish(ctx, next, nil, noteFinishBalance.New()); err != nil {
@@ -70,32 +70,32 @@ func publishEqualShares(ctx context.Context, op *operation) error {
 // only while shares and stages are those of the start of the release. Then the versions of
 // processes that start later do not matter.
 func skipUnusedServices(ctx context.Context, op *operation) {
-	if op.Doc.IsActive() {
-		start, err := transition.EqualizeShares(op.Doc.Channel)
-		if err != nil || start.Stage != op.Doc.Stage || start.Share != op.Doc.Share {
+	if op.doc.IsActive() {
+		start, err := transition.EqualizeShares(op.doc.Channel)
+		if err != nil || start.Stage != op.doc.Stage || start.Share != op.doc.Share {
 			return
 		}
 	}
 	if blockers, _ := op.observeProcesses(ctx, nil); len(blockers) > 0 {
 		return // the reports cannot be read
 	}
-	op.Roster.WithLock(func(r *roster.Roster) {
+	op.roster.WithLock(func(r *roster.Roster) {
 		present, missing := r.PresentAndMissing()
 		reports := make([]sdk.Report, 0, len(present)+len(missing))
 		for _, m := range append(present, missing...) {
 			reports = append(reports, m.Report)
 		}
-		_, op.UnusedServices = fleet.CompareServices(op.Doc.Channel, reports)
+		_, op.unusedServices = fleet.CompareServices(op.doc.Channel, reports)
 	})
-	if len(op.UnusedServices) > 0 {
-		op.Warn(textUnreportedServices.New(strings.Join(op.UnusedServices, ", ")))
+	if len(op.unusedServices) > 0 {
+		op.Warn(textUnreportedServices.New(strings.Join(op.unusedServices, ", ")))
 	}
 }
 
 // remainingServices returns the services that the channel keeps after its release.
 func remainingServices(op *operation) []string {
-	return slices.DeleteFunc(slices.Clone(op.Doc.Services), func(service string) bool {
-		return slices.Contains(op.Settings.AddedOrRemovedServices, service) && !op.Doc.HasOn(service, sdk.Blue) && !op.Doc.HasOn(service, sdk.Green)
+	return slices.DeleteFunc(slices.Clone(op.doc.Services), func(service string) bool {
+		return slices.Contains(op.settings.AddedOrRemovedServices, service) && !op.doc.HasOn(service, sdk.Blue) && !op.doc.HasOn(service, sdk.Green)
 	})
 }
 
@@ -107,13 +107,13 @@ func (s *Store) Abandon(ctx context.Context, channel string) (Doc, error) {
 	if err != nil {
 		return Doc{}, err
 	}
-	if op.Doc.IsActive() {
-		open := op.Doc.Clone()
+	if op.doc.IsActive() {
+		open := op.doc.Clone()
 		open.Stage, open.Share, open.Zero, open.Drains = sdk.Both(sdk.Full), sdk.Both(1), nil, sdk.PerColor[sdk.Drain]{}
 		next, err := transition.Deactivate(open)
 		if err := op.Publish(ctx, next, err, noteAbandon.New()); err != nil {
-			return op.Doc, err
+			return op.doc, err
 		}
 	}
-	return op.Doc, s.releaseClaims(ctx, op.Doc.Channel)
+	return op.doc, s.releaseClaims(ctx, op.doc.Channel)
 }

@@ -21,24 +21,24 @@ func (s *Store) OpenDeployed(ctx context.Context, channel string, color sdk.Colo
 	if err != nil {
 		return Doc{}, err
 	}
-	if err := transition.CheckActive(op.Doc.Channel, color); err != nil {
-		return op.Doc, err
+	if err := transition.CheckActive(op.doc.Channel, color); err != nil {
+		return op.doc, err
 	}
-	if op.Doc.Stage.Of(color) == sdk.Out {
+	if op.doc.Stage.Of(color) == sdk.Out {
 		op.findCallers(ctx)
 		op.observeProcesses(ctx, nil)
-		op.Roster.WithLock(func(r *roster.Roster) { r.ExpectAgain(fleet.MatchColor(op.Doc.Channel, color)) })
+		op.roster.WithLock(func(r *roster.Roster) { r.ExpectAgain(fleet.MatchColor(op.doc.Channel, color)) })
 		if err := op.Check(ctx, preflight.Open, func(s *preflight.Snapshot, _ *preflight.Channel) { s.IsWayBack = s.IsWayBack || d.IsUnchanged }); err != nil { // before the wait, which the cause may block
-			return op.Doc, err
+			return op.doc, err
 		}
 		if err := awaitReadyToOpen(ctx, op, color, d); err != nil {
-			return op.Doc, err
+			return op.doc, err
 		}
 		awaitInterfaces(ctx, op, color)
 		if err := checkOpening(ctx, op, color, d.IsUnchanged); err != nil {
-			return op.Doc, err
+			return op.doc, err
 		}
-		next, err := transition.RegisterColor(op.Doc.Channel, color)
+		next, err := transition.RegisterColor(op.doc.Channel, color)
 		if err == nil && op.compareColors(next).UsesStandby(color) {
 			next.Standby = color
 		}
@@ -47,18 +47,18 @@ func (s *Store) OpenDeployed(ctx context.Context, channel string, color sdk.Colo
 			setWaived(next, func(service string, c sdk.Color) bool { return c != color && next.IsWaived(service, c) })
 		}
 		if err := op.Publish(ctx, next, err, noteOpen.New(message.Color(color))); err != nil {
-			return op.Doc, err
+			return op.doc, err
 		}
 	}
 	if err := op.awaitConverged(ctx); err != nil {
-		return op.Doc, err
+		return op.doc, err
 	}
 	if awaitInterfaces(ctx, op, color) { // of processes that have started since the publish
 		if err := op.awaitConverged(ctx); err != nil {
-			return op.Doc, err
+			return op.doc, err
 		}
 	}
-	return op.Doc, awaitJavaCallers(ctx, op, color)
+	return op.doc, awaitJavaCallers(ctx, op, color)
 }
 
 // recordVersions writes the versions that the colours run now into the next document.
@@ -67,7 +67,7 @@ func recordVersions(op *operation, next *sdk.Channel, colors ...sdk.Color) {
 	if next.Versions != nil {
 		versions = *next.Versions
 	}
-	op.Roster.WithLock(func(r *roster.Roster) {
+	op.roster.WithLock(func(r *roster.Roster) {
 		for _, c := range colors {
 			versions = versions.With(c, r.Versions(next, c))
 		}
@@ -82,7 +82,7 @@ func completeVersions(op *operation, next *sdk.Channel, color sdk.Color) {
 		return
 	}
 	expected := next.Versions.Of(color)
-	op.Roster.WithLock(func(r *roster.Roster) {
+	op.roster.WithLock(func(r *roster.Roster) {
 		for service, version := range r.Versions(next, color) {
 			expected[service] = cmp.Or(expected[service], version)
 		}
@@ -92,17 +92,17 @@ func completeVersions(op *operation, next *sdk.Channel, color sdk.Color) {
 // awaitJavaCallers waits until Java callers have had time to see a colour that came in. They do not
 // report, and would send its first requests to the other colour. Each service with a guard may be such a caller.
 func awaitJavaCallers(ctx context.Context, op *operation, color sdk.Color) error {
-	hasJavaCallers := op.Doc.Java != nil
-	op.Roster.WithLock(func(r *roster.Roster) {
+	hasJavaCallers := op.doc.Java != nil
+	op.roster.WithLock(func(r *roster.Roster) {
 		isExternal := func(m *fleet.Member) bool {
-			return m.Role == fleet.RoleInstance && op.Doc.Has(m.Report.Identity.Service)
+			return m.Role == fleet.RoleInstance && op.doc.Has(m.Report.Identity.Service)
 		}
 		hasJavaCallers = hasJavaCallers || slices.ContainsFunc(r.Processes(), isExternal)
 	})
-	if !hasJavaCallers || op.Doc.Share.Of(color) > 0 {
+	if !hasJavaCallers || op.doc.Share.Of(color) > 0 {
 		return nil
 	}
-	return op.Delay(ctx, msgJavaCallers.New(message.Color(color)), op.Settings.QuietTime)
+	return op.Delay(ctx, msgJavaCallers.New(message.Color(color)), op.settings.QuietTime)
 }
 
 // Open brings in a colour that is out. It returns when all processes have converged with the

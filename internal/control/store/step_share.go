@@ -22,28 +22,28 @@ func (s *Store) Share(ctx context.Context, channel string, share sdk.PerColor[in
 	for _, c := range sdk.Colors {
 		if share.Of(c) > 0 {
 			if err := refuseIfOtherOperatorDrains(ctx, op, c); err != nil {
-				return op.Doc, err
+				return op.doc, err
 			}
 		}
 	}
-	next, err := transition.SetShare(op.Doc.Channel, share)
+	next, err := transition.SetShare(op.doc.Channel, share)
 	if err != nil {
-		return op.Doc, err
+		return op.doc, err
 	}
 	if err := awaitNoFaults(ctx, op, share); err != nil {
-		return op.Doc, err
+		return op.doc, err
 	}
 	if err := checkDifferences(ctx, op, next); err != nil {
-		return op.Doc, err
+		return op.doc, err
 	}
 	if err := prepareFirstShare(ctx, op, next); err != nil {
-		return op.Doc, err
+		return op.doc, err
 	}
 	moveWorkInLoadTest(op, next)
 	if err := op.Publish(ctx, next, nil, noteShare.New(share.Blue, share.Green)); err != nil {
-		return op.Doc, err
+		return op.doc, err
 	}
-	return op.Doc, op.awaitConverged(ctx)
+	return op.doc, op.awaitConverged(ctx)
 }
 
 // moveWorkInLoadTest sets the stage of the colour that a load test relieves. Without a share, the colour leaves its base
@@ -51,7 +51,7 @@ func (s *Store) Share(ctx context.Context, channel string, share sdk.PerColor[in
 // one publish gives it everything back.
 func moveWorkInLoadTest(op *operation, next *sdk.Channel) {
 	stable := next.Release.Stable
-	if c := op.Settings.Course; c == nil || !c.TestsLoad || stable == sdk.Neutral || next.Stage.Of(stable) != sdk.Full {
+	if c := op.settings.Course; c == nil || !c.TestsLoad || stable == sdk.Neutral || next.Stage.Of(stable) != sdk.Full {
 		return
 	}
 	hasWork := func(r sdk.Report) bool {
@@ -73,18 +73,18 @@ func (s *Store) Promote(ctx context.Context, channel string, color sdk.Color) (D
 		return Doc{}, err
 	}
 	if err := refuseIfOtherOperatorDrains(ctx, op, color); err != nil {
-		return op.Doc, err
+		return op.doc, err
 	}
-	if !op.Doc.IsActive() || op.Doc.Stage.Of(color) != sdk.Full {
-		next, err := transition.Promote(op.Doc.Channel, color)
+	if !op.doc.IsActive() || op.doc.Stage.Of(color) != sdk.Full {
+		next, err := transition.Promote(op.doc.Channel, color)
 		if err == nil {
 			err = awaitNoFaults(ctx, op, exclusiveShare(color))
 		}
 		if err := op.Publish(ctx, next, err, notePromote.New(message.Color(color))); err != nil {
-			return op.Doc, err
+			return op.doc, err
 		}
 	}
-	return op.Doc, op.awaitConverged(ctx)
+	return op.doc, op.awaitConverged(ctx)
 }
 
 // exclusiveShare returns the split in which a colour gets all requests.
@@ -96,19 +96,19 @@ func exclusiveShare(color sdk.Color) sdk.PerColor[int] { return sdk.PerColor[int
 // It raises the revision of next accordingly.
 func prepareFirstShare(ctx context.Context, op *operation, next *sdk.Channel) error {
 	for _, c := range sdk.Colors {
-		if op.Doc.Share.Of(c) > 0 || next.Share.Of(c) == 0 {
+		if op.doc.Share.Of(c) > 0 || next.Share.Of(c) == 0 {
 			continue
 		}
-		if op.Settings.protectsUsers() && op.Doc.Stage.Of(c) > sdk.Registered { // it has had a share, so callers know it
+		if op.settings.protectsUsers() && op.doc.Stage.Of(c) > sdk.Registered { // it has had a share, so callers know it
 			continue
 		}
 		if err := op.awaitConverged(ctx); err != nil {
 			return err
 		}
-		if op.Doc.Stage.Of(c) != sdk.Registered || !hasConsumers(op, c) {
+		if op.doc.Stage.Of(c) != sdk.Registered || !hasConsumers(op, c) {
 			continue
 		}
-		consuming := transition.NextRevision(op.Doc.Channel)
+		consuming := transition.NextRevision(op.doc.Channel)
 		consuming.Stage = consuming.Stage.With(c, sdk.Consuming)
 		if err := op.Publish(ctx, consuming, nil, noteConsumers.New(message.Color(c))); err != nil {
 			return err
@@ -116,15 +116,15 @@ func prepareFirstShare(ctx context.Context, op *operation, next *sdk.Channel) er
 		if err := op.awaitConverged(ctx); err != nil {
 			return err
 		}
-		next.Revision = op.Doc.Revision + 1
+		next.Revision = op.doc.Revision + 1
 	}
 	return nil
 }
 
 // reportsOfColor returns the last reports of the colour's processes.
 func reportsOfColor(op *operation, color sdk.Color) (reports []sdk.Report) {
-	isOwn := fleet.MatchColor(op.Doc.Channel, color)
-	op.Roster.WithLock(func(r *roster.Roster) {
+	isOwn := fleet.MatchColor(op.doc.Channel, color)
+	op.roster.WithLock(func(r *roster.Roster) {
 		present, _ := r.PresentAndMissing()
 		for _, m := range present {
 			if isOwn(m.Report.Identity) {

@@ -19,25 +19,25 @@ func (s *Store) Undo(ctx context.Context, channel string, revision int64) (Doc, 
 	if err != nil {
 		return Doc{}, err
 	}
-	next, to, err := documentForUndo(ctx, s, op.Doc, revision)
+	next, to, err := documentForUndo(ctx, s, op.doc, revision)
 	if err != nil {
-		return op.Doc, err
+		return op.doc, err
 	}
-	if transition.HaveSameRules(op.Doc.Channel, next) {
-		return op.Doc, op.awaitConverged(ctx)
+	if transition.HaveSameRules(op.doc.Channel, next) {
+		return op.doc, op.awaitConverged(ctx)
 	}
-	if next.IsActive() && !changesOnlyShares(op.Doc.Channel, next) {
+	if next.IsActive() && !changesOnlyShares(op.doc.Channel, next) {
 		if err := op.awaitConverged(ctx); err != nil {
-			return op.Doc, err
+			return op.doc, err
 		}
 		if err := prepareFirstShare(ctx, op, next); err != nil {
-			return op.Doc, err
+			return op.doc, err
 		}
 	}
 	if err := op.Publish(ctx, next, nil, noteUndo.New(to)); err != nil {
-		return op.Doc, err
+		return op.doc, err
 	}
-	return op.Doc, op.awaitConverged(ctx)
+	return op.doc, op.awaitConverged(ctx)
 }
 
 // Undone returns the document that Store.Undo would publish over doc. Store.Undone has the

@@ -13,7 +13,7 @@ func (s *Store) WaitConverged(ctx context.Context, channel string, limit time.Du
 	if err != nil {
 		return Doc{}, err
 	}
-	return op.Doc, op.Await(ctx, waitConverged.New(), cmp.Or(limit, op.Settings.Timeout), op.convergenceBlockers)
+	return op.doc, op.Await(ctx, waitConverged.New(), cmp.Or(limit, op.settings.Timeout), op.convergenceBlockers)
 }
 
 // WaitFaultless waits until the colours that serve have processes, and all of them have the version
@@ -23,5 +23,5 @@ func (s *Store) WaitFaultless(ctx context.Context, channel string) error {
 	if err != nil {
 		return err
 	}
-	return awaitNoFaults(ctx, op, op.Doc.Share)
+	return awaitNoFaults(ctx, op, op.doc.Share)
 }

@@ -29,19 +29,19 @@ func (s *Store) Zero(ctx context.Context, channel string, color sdk.Color, why s
 		if err != nil {
 			return Doc{}, err
 		}
-		if z := op.Doc.Zero; z != nil && z.Color == color {
+		if z := op.doc.Zero; z != nil && z.Color == color {
 			op.recordRevision(ctx)
-			return op.Doc, awaitZeroInForce(ctx, op, color)
+			return op.doc, awaitZeroInForce(ctx, op, color)
 		}
-		next, err := transition.SetColorToZero(op.Doc.Channel, sdk.Zero{Color: color, By: s.settings.Author, At: time.Now().UTC().Truncate(time.Second), Why: why})
+		next, err := transition.SetColorToZero(op.doc.Channel, sdk.Zero{Color: color, By: s.settings.Author, At: time.Now().UTC().Truncate(time.Second), Why: why})
 		if err == nil {
 			err = publishZero(ctx, op, next, color)
 		}
 		switch {
 		case err == nil:
-			return op.Doc, awaitZeroInForce(ctx, op, color)
+			return op.doc, awaitZeroInForce(ctx, op, color)
 		case !errors.Is(err, sdk.ErrConflict) || i == documents.MaxAttempts-1: // another operation has published in between
-			return op.Doc, err
+			return op.doc, err
 		}
 	}
 	return Doc{}, nil // not reached
@@ -55,12 +55,12 @@ func publishZero(ctx context.Context, op *operation, next *sdk.Channel, color sd
 		return err
 	}
 	isNeeded := func(b fleet.Blocker) bool { return !op.isInterchangeable(b.Service) }
-	if len(down) > 0 && len(down) < len(op.Doc.Services) && !slices.ContainsFunc(down, isNeeded) {
+	if len(down) > 0 && len(down) < len(op.doc.Services) && !slices.ContainsFunc(down, isNeeded) {
 		op.Warn(textStillGetsCalls.New(message.Color(color), fleet.DescribeAll(down)))
 	} else if err := refuseDownServices(op, down); err != nil {
 		return err
 	}
-	if op.Doc.IsWithdrawn(color) && op.Settings.Fence == 0 {
+	if op.doc.IsWithdrawn(color) && op.settings.Fence == 0 {
 		return op.publishKeepingFence(ctx, next, noteZero.New(message.Color(color)))
 	}
 	setDeadline(op, next, color)
@@ -69,7 +69,7 @@ func publishZero(ctx context.Context, op *operation, next *sdk.Channel, color sd
 
 // awaitZeroInForce waits until the processes follow an emergency stop.
 func awaitZeroInForce(ctx context.Context, op *operation, color sdk.Color) error {
-	if !op.Doc.IsWithdrawn(color) { // a stored zero of an earlier version has no deadline
+	if !op.doc.IsWithdrawn(color) { // a stored zero of an earlier version has no deadline
 		return op.awaitConverged(ctx)
 	}
 	return newDrain(op, color).awaitWithdrawalInForce(ctx)
@@ -88,9 +88,9 @@ func (s *Store) Lift(ctx context.Context, channel string) (Doc, error) {
 	if err != nil {
 		return Doc{}, err
 	}
-	next, err := transition.LiftZero(op.Doc.Channel)
+	next, err := transition.LiftZero(op.doc.Channel)
 	if err := op.Publish(ctx, next, err, noteLift.New()); err != nil {
-		return op.Doc, err
+		return op.doc, err
 	}
-	return op.Doc, op.awaitConverged(ctx)
+	return op.doc, op.awaitConverged(ctx)
 }

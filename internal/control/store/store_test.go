@@ -149,8 +149,8 @@ func TestHistoryIsBounded(t *testing.T) {
 				t.Fatal(err)
 			}
 			var old []documents.Entry
-			for i := range min(documents.MaxHistoryEntries, fields.MaxSize/len(r.Doc.Text)) {
-				old = append(old, documents.Entry{Revision: int64(i - documents.MaxHistoryEntries), Document: fmt.Sprint(i, r.Doc.Text)})
+			for i := range min(documents.MaxHistoryEntries, fields.MaxSize/len(r.doc.Text)) {
+				old = append(old, documents.Entry{Revision: int64(i - documents.MaxHistoryEntries), Document: fmt.Sprint(i, r.doc.Text)})
 			}
 			full, err := yaml.Marshal(map[string]any{"entries": old})
 			if err != nil {
@@ -158,7 +158,7 @@ func TestHistoryIsBounded(t *testing.T) {
 			}
 			memory.Put(catalog.History+"checkout", string(full))
 			for range 3 {
-				next, err := transition.RequestReports(r.Doc.Channel)
+				next, err := transition.RequestReports(r.doc.Channel)
 				if err := r.Publish(t.Context(), next, err, message.Text("probe")); err != nil {
 					t.Fatal(err)
 				}
@@ -169,7 +169,7 @@ func TestHistoryIsBounded(t *testing.T) {
 				t.Fatalf("got %d entries, %d bytes, %v, want %d to %d entries", len(entries), len(text), err, tt.low, tt.high)
 			}
 			for i, e := range entries[len(entries)-3:] {
-				if want := r.Doc.Revision - 2 + int64(i); e.Revision != want {
+				if want := r.doc.Revision - 2 + int64(i); e.Revision != want {
 					t.Errorf("got revision %d, want %d: the newest stay", e.Revision, want)
 				}
 			}

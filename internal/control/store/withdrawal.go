@@ -21,7 +21,7 @@ import (
 // setDeadline withdraws the colour in the next document. It keeps a deadline that is already published.
 func setDeadline(op *operation, next *sdk.Channel, color sdk.Color) {
 	now := time.Now()
-	next.Drains = transition.WithDrain(next, color, sdk.Drain{By: op.Settings.Author, Since: now, Deadline: now.Add(op.Settings.AbortLimit)})
+	next.Drains = transition.WithDrain(next, color, sdk.Drain{By: op.settings.Author, Since: now, Deadline: now.Add(op.settings.AbortLimit)})
 }
 
 // withdrawal is the drain of a colour that has a deadline. Several operations may run the same one: each
@@ -33,9 +33,9 @@ type withdrawal struct {
 }
 
 func (d *drain) newWithdrawal() *withdrawal {
-	left := min(time.Until(d.op.Doc.Drains.Of(d.color).Deadline), d.op.Doc.TimeToDeadline(d.color))
-	if d.op.Settings.Force {
-		left = min(left, d.op.Settings.Timeout)
+	left := min(time.Until(d.op.doc.Drains.Of(d.color).Deadline), d.op.doc.TimeToDeadline(d.color))
+	if d.op.settings.Force {
+		left = min(left, d.op.settings.Timeout)
 	}
 	return &withdrawal{drain: d, deadline: time.Now().Add(left)}
 }
@@ -43,9 +43,9 @@ func (d *drain) newWithdrawal() *withdrawal {
 // awaitWithdrawalInForce waits until all processes have converged; for those of the withdrawn colour only
 // until the deadline. It publishes nothing.
 func (d *drain) awaitWithdrawalInForce(ctx context.Context) error {
-	op, w, doc := d.op, d.newWithdrawal(), toFleetDocument(d.op.Doc)
-	for elapsed := op.Storage.Documents().StartStopwatch(); ; {
-		err := op.Await(ctx, waitConverged.New(), op.Settings.Timeout-elapsed(), func(r *roster.Roster) []fleet.Blocker {
+	op, w, doc := d.op, d.newWithdrawal(), toFleetDocument(d.op.doc)
+	for elapsed := op.store.Documents().StartStopwatch(); ; {
+		err := op.Await(ctx, waitConverged.New(), op.settings.Timeout-elapsed(), func(r *roster.Roster) []fleet.Blocker {
 			waived := doc
 			waived.Channel = doc.Clone()
 			waived.Waived = op.waiveFaultyServices(r, op.isInterchangeable).Waived
@@ -79,7 +79,7 @@ func (d *drain) FinishWithdrawal(ctx context.Context) (*Certificate, error) {
 	if err := w.takeOutByDeadline(ctx); err != nil {
 		return nil, err
 	}
-	out := toFleetDocument(op.Doc)
+	out := toFleetDocument(op.doc)
 	listing, cancel := context.WithTimeout(ctx, maxBrokerWait)
 	d.uncoveredWork = findUncoveredWork(listing, op, d.color)
 	cancel()
@@ -90,7 +90,7 @@ func (d *drain) FinishWithdrawal(ctx context.Context) (*Certificate, error) {
 	if c := w.currentCertificate(ctx); c != nil && (earlier == nil || !c.At.Equal(earlier.At)) {
 		return c, nil // another operation was faster, and a deployment may already rely on its certificate
 	}
-	op.Roster.WithLock(func(r *roster.Roster) {
+	op.roster.WithLock(func(r *roster.Roster) {
 		w.abandon(certificate.UnknownWorkBlockers(r.Roster, out, d.color))
 		d.finishing = fleet.SortBlockers(certificate.FinishingJobBlockers(r.Roster, out.Channel, d.color))
 	})
@@ -106,7 +106,7 @@ func (d *drain) FinishWithdrawal(ctx context.Context) (*Certificate, error) {
 // currentCertificate returns the valid certificate of the colour, or nil if there is none or it cannot be
 // read.
 func (w *withdrawal) currentCertificate(ctx context.Context) *Certificate {
-	if c, err := checkCertificate(ctx, w.op.Storage, w.op.Doc, w.color, nil); err == nil && c != nil && c.Drained {
+	if c, err := checkCertificate(ctx, w.op.store, w.op.doc, w.color, nil); err == nil && c != nil && c.Drained {
 		return c
 	}
 	return nil
@@ -116,11 +116,11 @@ func (w *withdrawal) currentCertificate(ctx context.Context) *Certificate {
 // it also waits for callers that are reconnecting: they may still send new requests to the colour.
 func (w *withdrawal) takeOutByDeadline(ctx context.Context) error {
 	op := w.op
-	if op.Doc.Stage.Of(w.color) == sdk.Out {
+	if op.doc.Stage.Of(w.color) == sdk.Out {
 		return nil
 	}
 	limit := time.Until(w.deadline)
-	if op.isOutage() && !op.Settings.Force {
+	if op.isOutage() && !op.settings.Force {
 		limit = max(limit, time.Second) // it begins to count when the time to reconnect is over
 	}
 	if err := w.await(ctx, waitEndOfWork.New(message.Color(w.color)), limit); err != nil && !isTimeout(err) {
@@ -129,7 +129,7 @@ func (w *withdrawal) takeOutByDeadline(ctx context.Context) error {
 	if w.abandon(w.openWork); len(w.openWork) > 0 {
 		op.Warn(textWorkAtDeadline.New(message.Color(w.color)))
 	}
-	for attempt := 1; op.Doc.Stage.Of(w.color) != sdk.Out; attempt++ {
+	for attempt := 1; op.doc.Stage.Of(w.color) != sdk.Out; attempt++ {
 		err := w.takeOutWhenOtherColorServes(ctx)
 		if attempt < documents.MaxAttempts {
 			err = w.acceptOtherPublish(ctx, err)
@@ -152,7 +152,7 @@ func (w *withdrawal) takeOutWhenOtherColorServes(ctx context.Context) error {
 	if err := w.await(ctx, waitConverged.New(), left+time.Second); err != nil && !isTimeout(err) { // the last read must begin after that time
 		return err
 	}
-	if w.op.Doc.Stage.Of(w.color) == sdk.Out { // another operation was faster
+	if w.op.doc.Stage.Of(w.color) == sdk.Out { // another operation was faster
 		return nil
 	}
 	return w.takeOut(ctx, noteAbortOut)
@@ -170,15 +170,15 @@ func (w *withdrawal) awaitQuiet(ctx context.Context, wasCertified bool) (time.Du
 	}
 	for {
 		var before map[string]certificate.StartCounts
-		op.Roster.WithLock(func(r *roster.Roster) {
-			before = certificate.CollectStartCounts(r.Roster, op.Doc.Name, color, fleet.MatchColor(op.Doc.Channel, color))
+		op.roster.WithLock(func(r *roster.Roster) {
+			before = certificate.CollectStartCounts(r.Roster, op.doc.Name, color, fleet.MatchColor(op.doc.Channel, color))
 		})
 		if wasCertified || len(before) == 0 {
 			w.abandon(w.openWork)
 			return 0, nil
 		}
-		quiet := op.Settings.QuietTime
-		if !op.Settings.IsQuietTimeSet {
+		quiet := op.settings.QuietTime
+		if !op.settings.IsQuietTimeSet {
 			quiet = min(quiet, op.maxCallTransitTime(), maxDefaultQuietTime)
 		}
 		started, err := w.observeQuietTime(ctx, quiet, before)
@@ -189,8 +189,8 @@ func (w *withdrawal) awaitQuiet(ctx context.Context, wasCertified bool) (time.Du
 			w.abandon(slices.Concat(w.openWork, started))
 			return quiet, nil
 		}
-		op.Settings.emit(Restarted{Channel: op.Doc.Name, What: waitQuietTime.New(message.Color(color)), Why: started})
-		if !pause.For(ctx, op.Settings.PollInterval) {
+		op.settings.emit(Restarted{Channel: op.doc.Name, What: waitQuietTime.New(message.Color(color)), Why: started})
+		if !pause.For(ctx, op.settings.PollInterval) {
 			return 0, context.Cause(ctx)
 		}
 	}
@@ -212,21 +212,21 @@ func (w *withdrawal) observeQuietTime(ctx context.Context, quiet time.Duration, 
 	if err := op.ReadRegistry(ctx); err != nil {
 		return nil, err
 	}
-	op.Roster.WithLock(func(r *roster.Roster) {
-		blockers = append(certificate.StartedWorkBlockers(r.Roster, op.Doc.Channel, w.color, before), certificate.UnreportedInstanceBlockers(r.Roster, op.Doc.Channel, w.color)...)
+	op.roster.WithLock(func(r *roster.Roster) {
+		blockers = append(certificate.StartedWorkBlockers(r.Roster, op.doc.Channel, w.color, before), certificate.UnreportedInstanceBlockers(r.Roster, op.doc.Channel, w.color)...)
 	})
 	return fleet.SortBlockers(blockers), nil
 }
 
 // awaitIdle waits until all processes have converged and the colour, which is out, has no work.
 func (w *withdrawal) awaitIdle(ctx context.Context) error {
-	op, limit := w.op, max(w.op.Settings.Timeout, time.Until(w.deadline))
-	if len(op.ForcedWaits) > 0 {
+	op, limit := w.op, max(w.op.settings.Timeout, time.Until(w.deadline))
+	if len(op.forcedWaits) > 0 {
 		limit = 0
 	}
 	err := w.await(ctx, waitConverged.New(), limit)
-	if failed, ok := errors.AsType[*WaitError](err); ok && failed.Cause == nil && op.Settings.Force {
-		op.ForcedWaits = append(op.ForcedWaits, fmt.Sprintf("converged at revision %d: %s", op.Doc.Revision, fleet.Summarize(failed.Holds)))
+	if failed, ok := errors.AsType[*WaitError](err); ok && failed.Cause == nil && op.settings.Force {
+		op.forcedWaits = append(op.forcedWaits, fmt.Sprintf("converged at revision %d: %s", op.doc.Revision, fleet.Summarize(failed.Holds)))
 		return nil
 	}
 	return err
@@ -239,7 +239,7 @@ const maxReportWait = 2 * time.Second
 // await waits until the current document has no blockers, and asks for new reports from time to time.
 // Later revisions do not restart the wait.
 func (w *withdrawal) await(ctx context.Context, what message.Message, limit time.Duration) error {
-	op, doc, began := w.op, toFleetDocument(w.op.Doc), time.Now()
+	op, doc, began := w.op, toFleetDocument(w.op.doc), time.Now()
 	isBehind := func(b fleet.Blocker) bool { return b.Kind == fleet.KindBehind }
 	findBlockers := func(r *roster.Roster) []fleet.Blocker {
 		found := certificate.CheckWithdrawal(r.Roster, doc, w.color, op.RequiredProcesses)
@@ -249,7 +249,7 @@ func (w *withdrawal) await(ctx context.Context, what message.Message, limit time
 		}
 		return fleet.SortBlockers(found.Firm)
 	}
-	elapsed := op.Storage.Documents().StartStopwatch()
+	elapsed := op.store.Documents().StartStopwatch()
 	intervals := backoff.Policy{First: firstRefreshInterval(op), Max: maxRefreshInterval}.Start()
 	for {
 		err := op.withoutForce().Await(ctx, what, min(intervals.Next(), limit-elapsed()), findBlockers)
@@ -280,7 +280,7 @@ func mayBeOutdated(b fleet.Blocker) bool {
 
 // probe makes all processes report again. A publish of another operation has the same effect.
 func (w *withdrawal) probe(ctx context.Context) error {
-	next, err := transition.RequestReports(w.op.Doc.Channel)
+	next, err := transition.RequestReports(w.op.doc.Channel)
 	return w.acceptOtherPublish(ctx, w.op.Publish(ctx, next, err, noteProbeCounters.New(message.Color(w.color))))
 }
 
@@ -290,11 +290,11 @@ func (w *withdrawal) acceptOtherPublish(ctx context.Context, cause error) error 
 	if !errors.Is(cause, sdk.ErrConflict) {
 		return cause
 	}
-	was := w.op.Doc.Drains.Of(w.color).Deadline
+	was := w.op.doc.Drains.Of(w.color).Deadline
 	if err := w.op.reloadDocument(ctx); err != nil {
 		return err
 	}
-	if doc := w.op.Doc; !doc.IsWithdrawn(w.color) || !doc.Drains.Of(w.color).Deadline.Equal(was) {
+	if doc := w.op.doc; !doc.IsWithdrawn(w.color) || !doc.Drains.Of(w.color).Deadline.Equal(was) {
 		return cause
 	}
 	return nil
@@ -327,6 +327,6 @@ func (d *drain) recordAbandonedWork(c *Certificate) {
 		c.Roster[i].Abandoned = hasWork[c.Roster[i].Boot]
 	}
 	listed := min(len(d.abandoned), maxAbandonedInCertificate)
-	c.Deadline, c.Finishing = d.op.Doc.Drains.Of(d.color).Deadline, d.finishing[:min(len(d.finishing), maxAbandonedInCertificate)]
+	c.Deadline, c.Finishing = d.op.doc.Drains.Of(d.color).Deadline, d.finishing[:min(len(d.finishing), maxAbandonedInCertificate)]
 	c.Abandoned, c.MoreAbandoned = fleet.SortBlockers(d.abandoned)[:listed], len(d.abandoned)-listed
 }
