@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"math"
 	"slices"
 	"time"
 
@@ -24,7 +23,7 @@ func certificateID(channel string, color sdk.Color) string {
 
 // renderCertificate returns the document of a certificate. It stores a large one in pages first.
 func renderCertificate(ctx context.Context, s *Store, c *Certificate) ([]byte, error) {
-	stored := toStored(c)
+	stored := storedCertificate{Certificate: c}
 	text, err := json.MarshalIndent(stored, "", "  ")
 	if text = documents.EscapeJSON(text); len(text) > documents.MaxStoredBytes {
 		text, err = json.Marshal(stored)
@@ -36,8 +35,7 @@ func renderCertificate(ctx context.Context, s *Store, c *Certificate) ([]byte, e
 	if err != nil {
 		return nil, err
 	}
-	// Earlier versions ignore a certificate with this revision. They would revoke one that lacks processes.
-	head := &Certificate{Channel: c.Channel, Color: c.Color, Revision: math.MaxInt64, At: c.At, By: c.By, Processes: stored.Processes}
+	head := &Certificate{Channel: c.Channel, Color: c.Color, Revision: c.Revision, At: c.At, By: c.By, Processes: c.Processes}
 	text, err = json.Marshal(storedCertificate{Certificate: head, Pages: &pages})
 	return documents.EscapeJSON(text), err
 }
