@@ -1,8 +1,10 @@
 // Package upgrade_test releases dubbo-go services from the SDK and the libraries of the last release to today's.
+// It also lets the commands of both versions share a release.
 package upgrade_test
 
 import (
 	"context"
+	"errors"
 	"os"
 	"strings"
 	"testing"
@@ -17,10 +19,15 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/test/journey/script"
 )
 
-const service program.Command = "internal/test/journey/service"
+const (
+	service program.Command = "internal/test/journey/service"
+	command program.Command = "cmd/bluegreen"
+)
 
 func TestMain(m *testing.M) {
-	build := func(ctx context.Context) error { return service.BuildReleased(ctx, "internal/test/journey/script") }
+	build := func(ctx context.Context) error {
+		return errors.Join(service.BuildReleased(ctx, "internal/test/journey/script"), command.BuildReleased(ctx))
+	}
 	os.Exit(loopback.Shared(m, nacos.Prepare, javacaller.Prepare, build))
 }
 

@@ -19,18 +19,20 @@ func (c Command) ReleasedPath() (string, error) {
 	return exe + "-released", err
 }
 
-// BuildReleased compiles the command in a copy of the last release. The copy gets the current version of one folder.
+// BuildReleased compiles the command in a copy of the last release. The copy gets the current version of some folders.
 // BuildReleased needs the Git history, and does nothing if [Released] is empty.
-func (c Command) BuildReleased(ctx context.Context, folder string) error {
+func (c Command) BuildReleased(ctx context.Context, folders ...string) error {
 	exe, err := c.ReleasedPath()
 	if err != nil || Released == "" {
 		return err
 	}
 	_ = os.Remove(exe) // a failed build must not leave an outdated program
 	return inRelease(ctx, Command(".").sourceDir(), func(release string) error {
-		target := filepath.Join(release, folder)
-		if err := errors.Join(os.RemoveAll(target), os.CopyFS(target, os.DirFS(Command(folder).sourceDir()))); err != nil {
-			return fmt.Errorf("program: %w", err)
+		for _, folder := range folders {
+			target := filepath.Join(release, folder)
+			if err := errors.Join(os.RemoveAll(target), os.CopyFS(target, os.DirFS(Command(folder).sourceDir()))); err != nil {
+				return fmt.Errorf("program: %w", err)
+			}
 		}
 		return run(ctx, filepath.Join(release, string(c)), "go", "build", "-trimpath", "-buildvcs=false", "-o", exe, ".")
 	})

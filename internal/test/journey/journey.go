@@ -45,6 +45,8 @@ type Journey struct {
 	began               time.Time     // when all services had started
 	deadFrom, deadUntil time.Time     // see evidence
 	combinations        []combination // see evidence
+
+	otherCommand string // see [Journey.With]
 }
 
 // begin starts the services and creates the channel, as in the manual.

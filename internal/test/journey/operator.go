@@ -1,6 +1,7 @@
 package journey
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -24,7 +25,22 @@ type Command struct {
 }
 
 // Start starts the command bluegreen, as in another terminal.
-func (j *Journey) Start(args ...string) *Command { return j.startLogged(args[0], "bluegreen", args...) }
+func (j *Journey) Start(args ...string) *Command {
+	return j.startLogged(args[0], cmp.Or(j.otherCommand, "bluegreen"), args...)
+}
+
+// With calls f. Meanwhile, the operator types another build of the command, which has an absolute path.
+func (j *Journey) With(command string, f func()) {
+	j.otherCommand = command
+	defer func() { j.otherCommand = "" }()
+	f()
+}
+
+// Interrupt sends SIGTERM to the command, and blocks until it has ended.
+func (c *Command) Interrupt() {
+	c.cancel()
+	<-c.done
+}
 
 func (j *Journey) startLogged(log, program string, args ...string) *Command {
 	ctx, cancel := context.WithCancel(j.t.Context())
@@ -128,6 +144,14 @@ func (s releaseStatus) shareSteps() (steps []string) {
 		if strings.HasPrefix(change.Step, "share ") {
 			steps = append(steps, change.Step)
 		}
+	}
+	return slices.Compact(steps)
+}
+
+// Steps returns the steps that the last release has taken, in their order.
+func (j *Journey) Steps() (steps []string) {
+	for _, change := range j.readStatus().Log {
+		steps = append(steps, change.Step)
 	}
 	return slices.Compact(steps)
 }

@@ -86,8 +86,7 @@ func (p *pipeline) cancelIn(phase, step, version string) {
 		}
 		return nil
 	})
-	job.cancel()
-	<-job.done
+	job.Interrupt()
 	p.t.Logf("cancelled while %s: exit code %d", phase, job.code)
 	for _, u := range p.supervisor.units { // a process that is still starting cannot stop in order
 		p.await(u.name()+" listens", func() error {

@@ -143,8 +143,7 @@ func rollBackAfterOutage(j *Journey) {
 	}
 	apply := j.Apply(New, Pace{Ramp: "{steps: [50], manual: true}"})
 	j.AwaitStatus("waiting")
-	apply.cancel()
-	<-apply.done
+	apply.Interrupt()
 	j.freezeServers(40 * time.Second) // the processes give their connections up
 	j.RollBack()
 	for _, change := range j.readStatus().Log {
@@ -161,8 +160,7 @@ func restartWithoutNacos(j *Journey) {
 	}
 	apply := j.Apply(New, Pace{Ramp: "{steps: [25], manual: true}"})
 	j.AwaitStatus("waiting")
-	apply.cancel()
-	<-apply.done
+	apply.Interrupt()
 	j.must(j.servers.Kill())
 	j.deadFrom = time.Now() // without Nacos, callers cannot avoid a process that restarts
 	for _, u := range j.supervisor.units[2:] {
