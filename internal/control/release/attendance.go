@@ -20,7 +20,7 @@ type Attendance struct {
 	// Wait is the condition that a runner waits for, and WaitLeft the minimum time left. Wait is zero if no wait has a known end.
 	Wait     message.Message
 	WaitLeft time.Duration
-	// Blocked is empty if the runner is dead, or has an earlier version.
+	// Blocked is empty if the runner is dead.
 	Blocked     timeline.Blocked
 	Measurement lease.Measurement
 }

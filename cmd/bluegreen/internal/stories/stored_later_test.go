@@ -94,7 +94,7 @@ func TestStoredDataKeepsTheFieldsOfALaterVersion(t *testing.T) {
 		run(exit.NeedsOperator, "resume", "shop")
 		run(exit.OK, "gray", "set", "shop", gray)
 		run(exit.OK, "undo", "shop")
-		run(exit.OK, "list", "put", "others", ids)
+		run(exit.OK, "list", "put", "others", ids, "--owner", "sales")
 		run(exit.OK, "lane", "set", "coupons", "order")
 		run(exit.OK, "repair", "shop")
 		run(exit.OK, "backup", backup)

@@ -57,7 +57,7 @@ type List struct {
 	WaitMessage message.Coded `yaml:"waitMessage,omitempty"`
 	// Blocked has the blockers of the present step in JSON; see [List.BlockedAt].
 	Blocked string `yaml:"blocked,omitempty"`
-	// Measurement has the verdict and the counts of the runners; see [List.MeasurementOf]. Runners of earlier versions drop it.
+	// Measurement has the verdict and the counts of the runners; see [List.MeasurementOf].
 	Measurement string `yaml:"measurement,omitempty"`
 }
 

@@ -95,7 +95,7 @@ func (l *Lease) MeasurementOf(rec *record.Record) Measurement {
 	return l.measurement
 }
 
-// MeasurementOf returns what the runners have stored about a release. It is zero if they have an earlier version.
+// MeasurementOf returns what the runners have stored about a release. It is zero if they have stored nothing.
 func (d *List) MeasurementOf(rec *record.Record) Measurement {
 	if m := decodeMeasurement(d.Measurement); m.isOf(rec.Release(), rec.Began) {
 		return m
