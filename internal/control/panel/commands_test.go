@@ -19,6 +19,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/internal/test/memnet"
+	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 const commandsPath = "/channels/checkout/commands"
@@ -124,8 +125,9 @@ func TestPanelHandsARollbackOverToALivingRunner(t *testing.T) {
 				wantContains(t, e.browser().get(path), "the process that runs the release deploys the old code")
 			}
 			status, body := e.browser().post(path, url.Values{"at": {fmt.Sprint(e.releaseRecord().Revision)}, "confirm": {"checkout"}})
-			time.Sleep(10 * time.Minute)
-			if state := e.releaseRecord().State; (status == http.StatusSeeOther) != isAlive || (state.Status == record.GivenUp) != isAlive || state.IsRollback() != isAlive {
+			time.Sleep(time.Minute)
+			hasRestored := e.deploymentCounts[sdk.Green].Load() == 2 // only the runner has a deployer
+			if state := e.releaseRecord().State; (status == http.StatusSeeOther) != isAlive || hasRestored != isAlive || state.IsRollback() != isAlive {
 				t.Errorf("with a living runner: %t: got status %d and %+v\n%s", isAlive, status, state, body)
 			}
 		})

@@ -16,7 +16,7 @@ func TestParseRejectsInvalidRoster(t *testing.T) {
 		{"order/blue", "order/red", "red"},
 		{"boot: a, ", "", "boot id"},
 		{"began: 2", "began: 0", "positive"},
-		{"pid: 1", "pdi: 1", "pdi"},
+		{"pid: 1", "pid: one", "pid"},
 		{"channel: checkout", "channel: billing", "billing"},
 		{"processes:", "dead: [{boot: a}]\nprocesses:", "reason"},
 	} {

@@ -136,7 +136,7 @@ func TestLargePlanOfVersion0100IsRecognized(t *testing.T) {
 }
 
 func TestReleaseBeginsOnlyIfItsRecordHasRoomForAnAbort(t *testing.T) {
-	for services, fits := range map[int]bool{2600: true, 2750: false} {
+	for services, fits := range map[int]bool{2700: true, 2800: false} {
 		text := planHead + "traceURL: http://t/{traceId}\n" + deploymentOf(services)
 		p, err := plan.Parse(text)
 		if err != nil {
