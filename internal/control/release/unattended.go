@@ -24,9 +24,8 @@ type UnattendedError struct {
 	// Controller is the name in the plan's deploy.controller; "" if any process may run the release.
 	Controller string
 
-	neededVersion message.Message // see [record.Record.NeededVersion]
-	isAborted     bool            // a runner would only wait for an operator
-	isNew         bool            // the release has just begun, so its runner may have no heartbeat yet
+	isAborted bool // a runner would only wait for an operator
+	isNew     bool // the release has just begun, so its runner may have no heartbeat yet
 }
 
 // Texts of an [UnattendedError].
@@ -47,7 +46,6 @@ func (e *UnattendedError) Message() message.Message {
 	if e.Last != nil {
 		reason = textRunnerDead.New(e.Release, e.Last.By, message.Stamp(e.Last.At))
 	}
-	reason = message.Join(reason, e.neededVersion)
 	if e.Controller != "" {
 		return message.Join(reason, hintCheckController.New(e.Controller))
 	}
@@ -95,7 +93,7 @@ func (r *Runner) checkHasRunner(ctx context.Context, rec *record.Record, lives f
 }
 
 func checkListHasRunner(d *lease.List, rec *record.Record, lives func(*lease.Heartbeat) bool) error {
-	unattended := &UnattendedError{Channel: rec.Channel, Release: rec.Release(), isAborted: rec.State.Status == record.Aborted, neededVersion: rec.NeededVersion()}
+	unattended := &UnattendedError{Channel: rec.Channel, Release: rec.Release(), isAborted: rec.State.Status == record.Aborted}
 	if c := rec.ParsedPlan().Deploy.Controller; c != nil {
 		unattended.Controller = c.Name
 	}

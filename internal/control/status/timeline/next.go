@@ -17,6 +17,15 @@ func (t *Timeline) WithRunner(rec *record.Record) *Timeline {
 // nextAction returns what an operator should do, or the zero Action. It reads nothing but the record and how users fare,
 // so that all displays agree. docs/emergency.md has the same table.
 func nextAction(rec *record.Record, users Users, isUnattended bool) Action {
+	next := nextWithThisVersion(rec, users, isUnattended)
+	if next.Command != "" && next.Command != string(record.Rollback) && rec.CheckMayRun() != nil {
+		next.Reason = message.Join(next.Reason, rec.NeededVersion())
+	}
+	return next
+}
+
+// nextWithThisVersion is [nextAction] for a program that knows the whole plan.
+func nextWithThisVersion(rec *record.Record, users Users, isUnattended bool) Action {
 	next := nextAtStop(rec, users)
 	needsRunner := isUnattended && !rec.State.Over() && rec.ParsedPlan().Deploy.Controller == nil
 	switch {
