@@ -38,9 +38,9 @@ func TestCommandsShareARelease(t *testing.T) {
 				j.Do("zero", channel, "blue")
 				j.ExpectServing(journey.Old)
 				j.Do("abort", channel)
-				j.Do("lint")
 			})
 			j.RollBack()
+			j.With(old, func() { j.Do("lint") }) // it refuses a channel with an unknown field
 		}),
 		row("the new one continues", "mart", func(j *journey.Journey) {
 			j.With(old, func() { leaveInRamp(j) })
@@ -63,7 +63,7 @@ func complete(j *journey.Journey) {
 	run.ExpectExit(0)
 	j.ExpectDeployed(journey.New)
 	want := []string{
-		"activate", "close blue", "code on blue", "open blue", "share blue=1 green=1", "share blue=1 green=0", "promote blue",
+		"activate", "close blue", "code on blue", "open blue", "share blue=1 green=1", "share blue=1 green=0", "promote blue", "accept blue",
 		"close green", "code on green", "open green", "share blue=1 green=1", "finish",
 	}
 	if got := j.Steps(); !slices.Equal(got, want) {

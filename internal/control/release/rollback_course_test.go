@@ -1,6 +1,12 @@
 package release
 
-import "testing"
+import (
+	"testing"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/internal/control/plan/given"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
+)
 
 func TestCourseOfARollback(t *testing.T) {
 	lacks, cannot := RollbackPreview{CannotDeploy: "not given", LacksCommand: true}, RollbackPreview{CannotDeploy: "no shell"}
@@ -30,5 +36,36 @@ func TestCourseOfARollback(t *testing.T) {
 				}
 			}
 		}
+	}
+}
+
+func TestRollbackReturnsWhatItHasDone(t *testing.T) {
+	cannotDeploy := []Option{WithDeployer(nil), WithCommands(&given.Set{})}
+	for name, tt := range map[string]struct {
+		options              []Option
+		isStored, hasAborted bool
+		status               record.Status
+	}{
+		"a command leaves the abort to its runner": {nil, true, false, record.Aborting},
+		"a service does not wait for a runner":     {[]Option{WithCaller(IdleService)}, true, true, record.Running},
+		"a command that cannot deploy only aborts": {cannotDeploy, false, true, record.Aborted},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withCluster(t, func(t *testing.T, w *testCluster) {
+				w.beginAndRun(quickPlan+"verify: {manual: true}\n", record.Waiting)
+				r := w.newRunner(tt.options...)
+				p, err := r.PreviewRollback(t.Context(), "checkout")
+				if err != nil {
+					t.Fatal(err)
+				}
+				done, err := r.Rollback(t.Context(), p, "wrong totals")
+				if err != nil || done.AbortError != nil || (done.Record != nil) != tt.isStored || done.HasAborted != tt.hasAborted {
+					t.Errorf("got %+v, %v; want it stored: %t, and aborted: %t", done, err, tt.isStored, tt.hasAborted)
+				}
+				if rec := w.wantStateAfter(time.Second, tt.status, ""); rec.State.IsRollback() != tt.isStored {
+					t.Errorf("got %+v, want a rollback: %t", rec.State, tt.isStored)
+				}
+			})
+		})
 	}
 }
