@@ -49,6 +49,11 @@ var faultyFleets = map[string]faultyFleet{
 	"no-index":         {plant: func(f *testFleet) { f.backend.Put(catalog.Index, "") }},
 	"invalid-document": {plant: func(f *testFleet) { f.backend.Put(sdk.ChannelDataID("checkout"), "share: many") }},
 	"edited-document":  {plant: func(f *testFleet) { f.backend.Put(sdk.ChannelDataID("checkout"), f.document()+"# edited\n") }},
+	"unknown-field": {plant: func(f *testFleet) {
+		index, _ := f.backend.Load(f.t.Context(), catalog.Index) // the memory has no errors
+		f.backend.Put(catalog.Index, index+"later: 1\n")
+		f.mustRun("repair checkout") // processes follow only a new revision
+	}},
 	"unfit-gray-rules": {plant: func(f *testFleet) {
 		f.mustRun("list put staff " + writeTempFile(f.t, "ids", "ann\n") + " --owner sales --expires 2030-01-01")
 		f.mustRun("gray set checkout " + writeTempFile(f.t, "gray.yaml", grayRules))
