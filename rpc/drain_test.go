@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/devstack"
-	"github.com/bluegreen-go/bluegreen/internal/report/wiretext"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/test/dubbotest"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/internal/test/tier"
@@ -53,7 +53,7 @@ func TestOutdatedRulesAndListsSendNoCallToADrainedColour(t *testing.T) {
 	eventually.True(t, "blue payment is enabled", func() bool { _, ok := w.listedWeight(bluePayment); return ok })
 	eventually.True(t, "blue order reports that it lacks blue payment", func() bool {
 		state := blueOrder.State().Channels[0]
-		return state.Revision == 2 && state.Converged != 2 && slices.Contains(state.Blind, wiretext.NoInstance.New("payment/blue"))
+		return state.Revision == 2 && state.Converged != 2 && slices.Contains(message.Strings(state.Blind), "payment/blue")
 	})
 	wantSticky(t, gateway.Call("x.order", "x.payment", 40, 4))
 	w.nacosServer.HoldPushes(nil)
@@ -89,7 +89,7 @@ func TestCallsAfterACrossing(t *testing.T) {
 		w.awaitConverged(2, gateway, blue)
 		blueStock.Kill()
 		eventually.True(t, "blue order lacks blue stock", func() bool {
-			return slices.Contains(blue.State().Channels[0].Blind, wiretext.NoInstance.New("stock/blue"))
+			return slices.Contains(message.Strings(blue.State().Channels[0].Blind), "stock/blue")
 		})
 		got := gateway.Call("x.order", "x.stock;@after(20;x.payment);x.payment", 40, 4)
 		for tree := range got.Replies {

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/devstack"
-	"github.com/bluegreen-go/bluegreen/internal/report/wiretext"
 	"github.com/bluegreen-go/bluegreen/internal/test/dubbotest"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/internal/test/tier"
@@ -32,7 +31,7 @@ func TestColourWithoutInstances(t *testing.T) {
 	if crossed := gateway.Crossings("checkout", "corrected") - crossedBefore; crossed != decided || crossed < 60 {
 		t.Errorf("%d crossings for %d requests decided blue, want as many and about 100", crossed, decided)
 	}
-	if blind := gateway.State().Channels[0].Blind; len(blind) != 1 || blind[0] != wiretext.NoInstance.New("order/blue") {
+	if blind := gateway.State().Channels[0].Blind; len(blind) != 1 || blind[0].String() != "order/blue" {
 		t.Errorf("blind to %v, want order/blue", blind)
 	}
 }
@@ -58,7 +57,7 @@ func TestCallToColourWithoutInstancesFailsWithPolicyFail(t *testing.T) {
 	blue.Kill()
 	eventually.True(t, "the gateway sees nothing of blue", func() bool {
 		blind := gateway.State().Channels[0].Blind
-		return len(blind) == 1 && blind[0] == wiretext.NoInstance.New("order/blue")
+		return len(blind) == 1 && blind[0].String() == "order/blue"
 	})
 	got := gateway.Call("x.order", "", 100, 4)
 	if c := repliesByColor(got); c.Blue != 0 || c.Green < 25 {

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/devstack"
-	"github.com/bluegreen-go/bluegreen/internal/report/wiretext"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/test/dubbotest"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/internal/test/tier"
@@ -184,7 +184,7 @@ func TestConsoleOverride(t *testing.T) {
 		t.Fatal(err)
 	}
 	eventually.True(t, "the override is reported", func() bool {
-		return slices.Contains(blue.State().Channels[0].Blind, wiretext.RegistryOverridden.New())
+		return slices.Contains(message.Strings(blue.State().Channels[0].Blind), "registry: overridden")
 	})
 	if got, want := blue.Naming().Records[0].Drift, "weight is 7, not 100"; got != want {
 		t.Errorf("drift %q, want %q", got, want)

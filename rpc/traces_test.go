@@ -20,7 +20,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/bluegreen-go/bluegreen/internal/crossings"
-	"github.com/bluegreen-go/bluegreen/internal/report/wiretext"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/test/dubbotest"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/internal/test/tier"
@@ -122,7 +122,7 @@ func TestTracesOfProcesses(t *testing.T) {
 			w.awaitConverged(1, gateway)
 			eventually.True(t, "the blue order sees the green payment", func() bool {
 				state := orders[0].State()
-				return len(state.Channels) == 1 && slices.Equal(state.Channels[0].Blind, []sdk.Blocker{wiretext.NoInstance.New("payment/blue")})
+				return len(state.Channels) == 1 && slices.Equal(message.Strings(state.Channels[0].Blind), []string{"payment/blue"})
 			})
 		}
 		const requests = 60
