@@ -12,7 +12,6 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/plan"
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
-	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -24,8 +23,8 @@ func (r *Runner) CheckRepeat(ctx context.Context, rec *record.Record, text strin
 	if err != nil {
 		return nil, err
 	}
-	if needed := rec.NeededVersion(); !needed.IsZero() {
-		return nil, message.Error(message.AboutChannel.New(rec.Channel, needed), record.ErrIllegal)
+	if err := rec.CheckKnowsPlan(); err != nil {
+		return nil, err
 	}
 	stored, err := plan.ParseStage(rec.Plan, rec.Stage) // without the services that have joined
 	if err != nil {

@@ -61,6 +61,11 @@ func (r *Record) CheckMayRun() error {
 	if s := r.State; s.Over() || s.isGoingBack() && s.Status != Aborted {
 		return nil
 	}
+	return r.CheckKnowsPlan()
+}
+
+// CheckKnowsPlan returns [Record.NeededVersion] as an error that wraps [ErrIllegal], or nil.
+func (r *Record) CheckKnowsPlan() error {
 	if needed := r.NeededVersion(); !needed.IsZero() {
 		return message.Error(message.AboutChannel.New(r.Channel, needed), ErrIllegal)
 	}
