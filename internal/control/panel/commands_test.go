@@ -104,7 +104,7 @@ func TestPanelHandsARollbackOverToALivingRunner(t *testing.T) {
 		memnet.Test(t, func(t *testing.T) {
 			e := newTestPanel(t, WithRuns())
 			r := release.NewRunner(e.store, release.WithDeployer(reportingDeployer{e}))
-			if _, err := r.Begin(t.Context(), scriptWithoutHolds+"balance: {steps: [10], manual: true}\n"); err != nil {
+			if _, err := r.Begin(t.Context(), scriptForAllMembers+"balance: {steps: [10], manual: true}\n"); err != nil {
 				t.Fatal(err)
 			}
 			ctx, stop := context.WithCancel(t.Context())
@@ -112,7 +112,7 @@ func TestPanelHandsARollbackOverToALivingRunner(t *testing.T) {
 			defer runner.Wait()
 			defer stop()
 			runner.Go(func() { _, _ = r.Run(ctx, "checkout") }) // the record shows its result
-			time.Sleep(10 * time.Minute)
+			time.Sleep(time.Hour)                               // without requests, each default hold takes its longest time
 			if !isAlive {
 				stop()
 				time.Sleep(time.Minute) // the panel takes the release over, and must not hand over to itself
@@ -134,12 +134,10 @@ func TestPanelHandsARollbackOverToALivingRunner(t *testing.T) {
 	}
 }
 
-const scriptWithoutHolds = scriptForAllMembers + "ramp: {steps: []}\ngates: [{name: headroom, headroom: {off: true}}, {name: split, split: {off: true}}]\n"
-
 // completeWithScript runs a release whose plan has a command in another process.
 func (e *testPanel) completeWithScript() {
 	r := release.NewRunner(e.store, release.WithDeployer(reportingDeployer{e}), release.WithFailFast(true))
-	_, err := r.Begin(e.t.Context(), scriptWithoutHolds)
+	_, err := r.Begin(e.t.Context(), scriptForAllMembers+"ramp: {steps: []}\ngates: [{name: headroom, headroom: {off: true}}, {name: split, split: {off: true}}]\n")
 	if err == nil {
 		_, err = r.Run(e.t.Context(), "checkout")
 	}
