@@ -41,6 +41,9 @@ type Plan struct {
 	// Idle declares an environment that may have no requests. The release then waits for none, and does not ask
 	// about untried services.
 	Idle bool `yaml:"idle,omitempty" json:"idle,omitempty"`
+	// KeepAborted keeps the processes of code that a gate has aborted, for debugging. The release then waits for an
+	// operator, and does not roll back by itself.
+	KeepAborted bool `yaml:"keepAborted,omitempty" json:"keepAborted,omitempty"`
 
 	Messages Messages `yaml:"messages,omitempty" json:"messages,omitzero"`
 	Jobs     Jobs     `yaml:"jobs,omitempty" json:"jobs,omitzero"`

@@ -24,21 +24,22 @@ type Stage struct {
 	// server on which the plan is applied.
 	Nacos Nacos `yaml:"nacos,omitempty" json:"nacos,omitzero"`
 
-	Channel  string         `yaml:"channel,omitempty" json:"channel,omitempty" input:"name"`
-	Replicas map[string]int `yaml:"replicas,omitempty" json:"replicas,omitempty"`
-	Config   []Config       `yaml:"config,omitempty" json:"config,omitempty"`
-	Drain    *Ramp          `yaml:"drain,omitempty" json:"drain,omitempty"`
-	Deploy   *Deploy        `yaml:"deploy,omitempty" json:"deploy,omitempty"`
-	Ramp     *Ramp          `yaml:"ramp,omitempty" json:"ramp,omitempty"`
-	Verify   *Verify        `yaml:"verify,omitempty" json:"verify,omitempty"`
-	Balance  *Ramp          `yaml:"balance,omitempty" json:"balance,omitempty"`
-	Idle     *bool          `yaml:"idle,omitempty" json:"idle,omitempty"`
-	Gates    []Gate         `yaml:"gates,omitempty" json:"gates,omitempty"`
-	Jitter   *time.Duration `yaml:"jitter,omitempty" json:"jitter,omitempty"`
-	Waits    *Waits         `yaml:"waits,omitempty" json:"waits,omitempty"`
-	Caps     *Caps          `yaml:"caps,omitempty" json:"caps,omitempty"`
-	Notify   []Notify       `yaml:"notify,omitempty" json:"notify,omitempty"`
-	TraceURL *string        `yaml:"traceURL,omitempty" json:"traceURL,omitempty"`
+	Channel     string         `yaml:"channel,omitempty" json:"channel,omitempty" input:"name"`
+	Replicas    map[string]int `yaml:"replicas,omitempty" json:"replicas,omitempty"`
+	Config      []Config       `yaml:"config,omitempty" json:"config,omitempty"`
+	Drain       *Ramp          `yaml:"drain,omitempty" json:"drain,omitempty"`
+	Deploy      *Deploy        `yaml:"deploy,omitempty" json:"deploy,omitempty"`
+	Ramp        *Ramp          `yaml:"ramp,omitempty" json:"ramp,omitempty"`
+	Verify      *Verify        `yaml:"verify,omitempty" json:"verify,omitempty"`
+	Balance     *Ramp          `yaml:"balance,omitempty" json:"balance,omitempty"`
+	Idle        *bool          `yaml:"idle,omitempty" json:"idle,omitempty"`
+	KeepAborted *bool          `yaml:"keepAborted,omitempty" json:"keepAborted,omitempty"`
+	Gates       []Gate         `yaml:"gates,omitempty" json:"gates,omitempty"`
+	Jitter      *time.Duration `yaml:"jitter,omitempty" json:"jitter,omitempty"`
+	Waits       *Waits         `yaml:"waits,omitempty" json:"waits,omitempty"`
+	Caps        *Caps          `yaml:"caps,omitempty" json:"caps,omitempty"`
+	Notify      []Notify       `yaml:"notify,omitempty" json:"notify,omitempty"`
+	TraceURL    *string        `yaml:"traceURL,omitempty" json:"traceURL,omitempty"`
 }
 
 // Nacos describes the Nacos server of a stage, as far as it differs from the one on which the plan
@@ -115,6 +116,7 @@ func (p *Plan) mergeStage(s *Stage) *Plan {
 	overrideIfSet(&q.Verify, s.Verify)
 	overrideIfSet(&q.Balance, s.Balance)
 	overrideIfSet(&q.Idle, s.Idle)
+	overrideIfSet(&q.KeepAborted, s.KeepAborted)
 	overrideIfSet(&q.Jitter, s.Jitter)
 	overrideIfSet(&q.Waits, s.Waits)
 	overrideIfSet(&q.Caps, s.Caps)

@@ -106,6 +106,12 @@ func (p *Plan) Steps() []Step {
 	return p.assignGatesToSteps(append(steps, p.balanceSteps(Balancing, second)...))
 }
 
+// RollsBackByItself reports whether the plan lets a runner roll back after an abort by a gate. Only versions name the old
+// code, and a plan with a manual step has an operator who may prefer a fix.
+func (p *Plan) RollsBackByItself() bool {
+	return len(p.Deploy.Versions) > 0 && !p.KeepAborted && !slices.ContainsFunc(p.Steps(), func(s Step) bool { return s.Manual })
+}
+
 // Return returns the steps after an abort if the release is given up. At that time, first is out.
 // If deployed is true, first has the new code and gets the old code back.
 func (p *Plan) Return(deployed bool) []Step {

@@ -28,7 +28,7 @@ func ParseStored(text, stage string, s Supplement) (*Plan, error) {
 		return nil, err
 	}
 	p.Verify.Witness = cmp.Or(p.Verify.Witness, new(!s.ForbidsWitness))
-	p.Idle = s.IsIdle
+	p.Idle, p.KeepAborted = s.IsIdle, s.KeepsAborted
 	if s.MigratesByDefault {
 		p.migrateByDefault()
 	}

@@ -19,16 +19,17 @@ import (
 type Supplement struct {
 	MigratesByDefault bool `yaml:"migratesByDefault,omitempty"`
 	IsIdle            bool `yaml:"idle,omitempty"`
+	KeepsAborted      bool `yaml:"keepAborted,omitempty"`
 	// ForbidsWitness applies to a text that leaves verify.witness out. Only version 0.10.0 writes such a text.
 	ForbidsWitness bool `yaml:"forbidsWitness,omitempty"`
 }
 
 // supplementFields lists the fields of a plan and of its stages that only the [Supplement] stores.
-var supplementFields = []string{"idle"}
+var supplementFields = []string{"idle", "keepAborted"}
 
 // Supplement returns what the result of [WriteDefaults] lacks.
 func (p *Plan) Supplement() Supplement {
-	return Supplement{MigratesByDefault: p.migratesByDefault, IsIdle: p.Idle}
+	return Supplement{MigratesByDefault: p.migratesByDefault, IsIdle: p.Idle, KeepsAborted: p.KeepAborted}
 }
 
 // WriteDefaults returns the text of a plan with the defaults of one stage written out. [ParseStored] and version 0.10.0

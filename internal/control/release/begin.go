@@ -28,6 +28,9 @@ func (r *Runner) Begin(ctx context.Context, text string) (*record.Record, error)
 func (r *Runner) BeginStage(ctx context.Context, text, stage string) (*record.Record, error) {
 	b, err := r.readPendingRelease(ctx, text, stage)
 	if err == nil {
+		err = r.checkNotRollingBack(ctx, b.previousRelease)
+	}
+	if err == nil {
 		err = r.prepareOrRefuse(ctx, &b)
 	}
 	if err != nil {
@@ -135,6 +138,9 @@ func (r *Runner) prepareRelease(ctx context.Context, b *pendingRelease) error {
 	if err != nil {
 		return err
 	}
+	if last != nil {
+		warning = message.Join(warning, last.LeftOutBy(rec.ParsedPlan()))
+	}
 	rec.Facts.Warning = warning.String()
 	rec.InheritDeploymentTime(last)
 	rec.Log = []record.Change{{Revision: rec.Revision, At: now, By: r.author, Input: record.Begin, Why: message.Text(rec.Note()), Step: rec.Step().String(), Event: record.StepEvent(rec.Step()), Status: rec.State.Status}}
@@ -220,6 +226,9 @@ func (r *Runner) Revert(ctx context.Context, text, stage string) (*record.Record
 // other deploy.versions also replaces it while it runs.
 func (r *Runner) Replace(ctx context.Context, text, stage string) (*record.Record, error) {
 	b, err := r.readPendingRelease(ctx, text, stage)
+	if err == nil {
+		err = r.checkNotRollingBack(ctx, b.previousRelease)
+	}
 	if err != nil {
 		return nil, err
 	}

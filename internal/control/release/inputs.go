@@ -39,6 +39,15 @@ func (r *Runner) Submit(ctx context.Context, channel string, in record.Input, wh
 		if err != nil {
 			return nil, err
 		}
+		if isAnswered, err := answerAfterOwnRollback(rec, in); isAnswered {
+			return rec, err
+		}
+		change := record.Change{Input: in, Why: message.Text(why)}
+		if in == record.Rollback && r.isUnasked && (rec.IsOwnRollbackDue() || rec.IsInOwnRollback()) {
+			if change.Event = record.OwnRollback().Event; rec.State.IsRollback() && rec.State.Status != record.Failed {
+				return rec, nil
+			}
+		}
 		err = checkExpectedRevision(rec, r.expectedRevision, in)
 		if err == nil {
 			err = r.prepareInput(ctx, rec, in)
@@ -52,7 +61,7 @@ func (r *Runner) Submit(ctx context.Context, channel string, in record.Input, wh
 			return rec, err
 		}
 		r.reader().RecordLaterOutages(ctx, rec)
-		if err = r.client().Apply(ctx, rec, record.Change{Input: in, Why: message.Text(why)}); !errors.Is(err, sdk.ErrConflict) {
+		if err = r.client().Apply(ctx, rec, change); !errors.Is(err, sdk.ErrConflict) {
 			return rec, err
 		}
 	}
@@ -197,7 +206,7 @@ func (r *Runner) Abort(ctx context.Context, channel, why string) (*record.Record
 	if rec != nil && errors.Is(err, record.ErrIllegal) && rec.State.Status == record.Aborting {
 		err = nil
 	}
-	if err != nil {
+	if err != nil || rec.HasOwnRollback() && rec.State.Status != record.Aborting {
 		return rec, err
 	}
 	return r.finishAbort(ctx, rec)

@@ -37,6 +37,7 @@ type session struct {
 
 	runner           *Runner
 	reportedRevision int64
+	triedRevision    int64 // the last stop at which the runner has tried to act without an operator
 	narrator         timeline.Narrator
 	suspicions       timeline.SuspicionWatch
 
@@ -67,8 +68,8 @@ func (r *Runner) newSession(channel string) *session {
 	return s
 }
 
-// Run executes the channel's release until it is over. Where a decision is needed, it waits for an
-// operator. To stop it, cancel ctx. A later call, in this process or another one, continues at the
+// Run executes the channel's release until it is over. After an abort by a gate, it rolls back if the plan allows that.
+// Where a decision is needed, it waits for an operator. To stop it, cancel ctx. A later call, in this process or another one, continues at the
 // same place. The error wraps [sdk.ErrConflict] if another release replaces this one.
 //
 // If a controller runs the release, Run only reports its changes: see [WithController].
@@ -85,8 +86,20 @@ func (r *Runner) Run(ctx context.Context, channel string) (*record.Record, error
 		return rec, err
 	}
 	s.resumeTally(ctx, rec)
-	defer s.Lease.StartHeartbeats(ctx)()
+	stopHeartbeats := s.Lease.StartHeartbeats(ctx)
+	defer stopHeartbeats()
 	defer s.Notifier.Close()
+	last, err := s.executeStates(ctx, rec)
+	if r.suspendsAtEnd && (ctx.Err() != nil || err == nil && last.State.Status == record.Failed) {
+		stopHeartbeats()
+		s.suspendAtEnd(ctx, rec)
+	}
+	return last, err
+}
+
+// executeStates executes one state of a release after the other, until [Runner.Run] must return.
+func (s *session) executeStates(ctx context.Context, rec *record.Record) (*record.Record, error) {
+	r, channel := s.runner, rec.Channel
 	for {
 		next, err := s.Load(ctx, channel, rec)
 		if err != nil {
@@ -99,6 +112,9 @@ func (r *Runner) Run(ctx context.Context, channel string) (*record.Record, error
 			return rec, err
 		}
 		rec = next
+		if s.rollBackIfDue(ctx, rec) || s.suspendIfStopped(ctx, rec) { // before people are called to a stop that does not last
+			continue
+		}
 		s.enter(rec)
 		s.Notifier.Changes(ctx, rec)
 		if r.shouldStopRunning(rec) {

@@ -28,6 +28,14 @@ const (
 // WithCaller sets the kind of this process. The default is [Command].
 func WithCaller(c Caller) Option { return optionFunc(func(r *Runner) { r.caller = c }) }
 
+// Unasked returns a runner for a program that rolls back without an operator. After an abort by a gate, its rollback is the
+// one that the runner of the release would begin, with its trial.
+func (r *Runner) Unasked() *Runner {
+	unasked := *r
+	unasked.isUnasked = true
+	return &unasked
+}
+
 // WithAbortStarter lets the abort of a rollback continue in the background.
 func WithAbortStarter(start AbortStarter) Option {
 	return optionFunc(func(r *Runner) { r.startAbort = start })

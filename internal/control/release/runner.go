@@ -33,6 +33,8 @@ type Runner struct {
 	panelURL         string // see [WithPanelURL]
 	expectedRevision int64
 	failsFast        bool   // see [WithFailFast]
+	suspendsAtEnd    bool   // see [WithSuspensionAtEnd]
+	isUnasked        bool   // see [Runner.Unasked]
 	checksHost       bool   // see [WithHostChecks]
 	refusesRejected  bool   // see [WithRejectedVersionsRefused]
 	beginsRevert     bool   // see [Runner.Revert]
@@ -123,7 +125,7 @@ func WithEventObserver(f func(timeline.Event)) Option {
 	return optionFunc(func(r *Runner) { r.eventObserver = f })
 }
 
-// WithFailFast makes [Runner.Run] return when the release is aborted or has failed, instead of
+// WithFailFast makes [Runner.Run] return when the release stays aborted or has failed, instead of
 // waiting for an operator. Its error is then nil, and the [record.State] of its record has the status and the reason.
 func WithFailFast(on bool) Option { return optionFunc(func(r *Runner) { r.failsFast = on }) }
 

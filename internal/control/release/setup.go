@@ -85,6 +85,8 @@ type BeginPreview struct {
 	Waits []Obstacle `json:"waits,omitempty"`
 	// Instead says why there is no new release, although nothing is wrong: the plan changes nothing, or its release is stored.
 	Instead string `json:"instead,omitempty"`
+	// Awaits names a release that is rolling back by itself. The plan can be checked only after its end.
+	Awaits string `json:"awaits,omitempty"`
 	// Replaces names the unfinished release that is in the way, if [Runner.Replace] would replace it. All other fields
 	// then describe that call, and First is the colour with which it would begin.
 	Replaces string    `json:"replaces,omitempty"`
@@ -111,6 +113,10 @@ func (r *Runner) PreviewBegin(ctx context.Context, text, stage string) (*BeginPr
 	}
 	preview := &BeginPreview{Unknown: r.describeUnknowns(b.record.ParsedPlan())}
 	last := b.previousRelease
+	if r.checkNotRollingBack(ctx, last) != nil && last.Release() != b.record.Release() {
+		preview.Awaits = last.Release()
+		return preview, nil
+	}
 	if b.isReplacement = r.wouldReplace(ctx, &b); b.isReplacement {
 		r = r.asUrgent()
 	}

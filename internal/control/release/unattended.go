@@ -159,6 +159,10 @@ func (r *Runner) AnnounceInterruption(ctx context.Context, channel string) strin
 	if hasRunner, _ := r.HasRunner(ctx, rec); hasRunner || r.isRunByController(rec) { // after an error, a needless message is better than none
 		return fmt.Sprintf("%s; %s\nanother process continues the release", state, traffic)
 	}
+	if in.Status != nil && rec.IsSuspended() && !rec.HasNewCodeWork(in.Status.Channel) {
+		r.newNotifier(r.client()).Unattended(rec, "the last runner was interrupted, and has given all requests to the old code; "+traffic, t, interruptionTimeout)
+		return fmt.Sprintf("%s; %s\nnext: %s", state, traffic, t.Next.Text(channel))
+	}
 	const danger = "no process runs the release, so nothing watches the traffic"
 	r.newNotifier(r.client()).Unattended(rec, "the last runner was interrupted: "+danger+"; "+traffic, t, interruptionTimeout)
 	return fmt.Sprintf("%s; %s\nnothing watches the traffic now\nnext: %s", state, traffic, t.Next.Text(channel))

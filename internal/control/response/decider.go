@@ -45,7 +45,7 @@ func (d *decider) isProvenWorse() bool {
 
 // isWitnessLeft reports whether the release can still deploy a witness.
 func (d *decider) isWitnessLeft() bool {
-	if d.Phase < SecondDeployment || d.IsByHand {
+	if d.Phase < SecondDeployment || d.Phase == Return || d.IsByHand {
 		return false
 	}
 	return d.state.MayWitness && d.CanRestore

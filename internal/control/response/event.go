@@ -51,6 +51,7 @@ const (
 	LoadTest    EventKind = "load-test"    // a share that leads up to the first drain
 	RampStart   EventKind = "ramp-start"   // a share that leads up to the ramp
 	SecondStart EventKind = "second-start" // a share that leads up to the half of the second colour
+	ReturnStart EventKind = "return-start" // the same for the first colour, which has the old code again
 	Moved       EventKind = "move"         // a finding has replaced the share
 	Resumed     EventKind = "resume"       // the share of the step returns
 	TakenBack   EventKind = "take-back"    // users have fared worse for a move
@@ -58,8 +59,9 @@ const (
 	Asked       EventKind = "question"
 	Unanswered  EventKind = "unanswered" // a question has waited as long as the plan allows
 	Stopped     EventKind = "stop"
-	Called      EventKind = "witness" // the second colour gets the old code
-	Dismissed   EventKind = "dismiss" // it gets the new code again, because the old code has failed
+	Called      EventKind = "witness"      // the second colour gets the old code
+	Dismissed   EventKind = "dismiss"      // it gets the new code again, because the old code has failed
+	OwnRollback EventKind = "own-rollback" // a program, and no operator, rolls back after an abort by a gate
 )
 
 // HasShare reports whether the event gives [Event.Color] its part of [Event.Share].
@@ -72,6 +74,7 @@ var ApproachSentences = map[EventKind]string{
 	LoadTest:    "load test",
 	RampStart:   "the ramp begins with few requests",
 	SecondStart: "the second colour begins with few requests",
+	ReturnStart: "the drained colour returns with few requests",
 }
 
 // QuestionPrefix begins the sentence of a question of the gate.
@@ -111,6 +114,8 @@ func ApproachEvent(p Phase, first sdk.Color) Event {
 		return Event{Kind: LoadTest, Color: first.Other()}
 	case SecondColor, LastWatch:
 		return Event{Kind: SecondStart, Color: first.Other()}
+	case Return:
+		return Event{Kind: ReturnStart, Color: first.Other()}
 	}
 	return Event{Kind: RampStart, Color: first}
 }

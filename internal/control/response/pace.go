@@ -73,8 +73,11 @@ func (p Pace) beginsDrain(step plan.Step) bool {
 
 // After returns how long the release watches the result of a step, apart from the holds of the plan.
 func (p Pace) After(step plan.Step) time.Duration {
-	if !EndsBalance(step) {
+	switch {
+	case !EndsBalance(step):
 		return 0
+	case PhaseOf(step) == Return: // the final hold is for new code
+		return p.limit(fullHold)
 	}
 	return max(p.limit(fullHold), p.Plan.Verify.FinalHold)
 }
@@ -123,7 +126,7 @@ func (p Pace) Approach(step plan.Step, firstStep Share) (shares []Share) {
 		for _, percent := range drainShares {
 			shares = append(shares, percent.Split(p.Plan.First))
 		}
-	case phase == SecondColor && len(p.Plan.Balance.Steps) == 0:
+	case phase == SecondColor && len(p.Plan.Balance.Steps) == 0, phase == Return:
 		return p.secondStart()
 	}
 	return shares

@@ -26,10 +26,14 @@ func (d *decider) notify(explanation ...message.Message) Action {
 // maxAskedFindings limits the findings of one question. Further ones cause another question.
 const maxAskedFindings = 50
 
-// ask lets an operator decide on the findings of the verdict. The reason is zero if they speak for themselves.
+// ask lets an operator decide on the findings of the verdict. The reason is zero if they speak for themselves. A rollback
+// asks nothing, and keeps users on the colour that is known to work.
 func (d *decider) ask(reason message.Message) Action {
-	if !d.mayAsk() || !d.isSuspect() {
+	switch {
+	case !d.mayAsk(), !d.isSuspect():
 		return Action{}
+	case d.Phase == Return:
+		return d.spare(Suspect)
 	}
 	isWitnessNew := d.state.HasWitness() && d.held() < maxSmallShare // its first requests may still convict the code
 	if isWitnessNew || d.awaitsWitness() {
@@ -46,7 +50,7 @@ func (d *decider) ask(reason message.Message) Action {
 
 // askAboutHarm lets an operator decide whether the release continues.
 func (d *decider) askAboutHarm(cause Cause, reason message.Message) Action {
-	if !d.mayAsk() {
+	if !d.mayAsk() || d.Phase == Return { // no answer would be better than the end of the rollback
 		return Action{}
 	}
 	d.state.Asked = []string{harmFinding}

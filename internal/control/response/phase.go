@@ -19,9 +19,12 @@ const (
 	SecondDeployment
 	SecondColor
 	LastWatch
+	// Return is the trial of the first colour in a rollback that the runner has begun. The plan of its [Situation] has the
+	// colours swapped, so all rules treat the returning colour as the second one.
+	Return
 )
 
-// PhaseOf returns the phase of a step of [plan.Plan.Steps].
+// PhaseOf returns the phase of a step, if the release watches that step.
 func PhaseOf(step plan.Step) Phase {
 	switch {
 	case step.Kind == plan.Activate:
@@ -35,7 +38,7 @@ func PhaseOf(step plan.Step) Phase {
 	}
 	return map[plan.Phase]Phase{
 		plan.Draining: FirstDrain, plan.Deploying: FirstDeployment, plan.Ramping: Ramp,
-		plan.Verifying: FullLoad, plan.Redeploying: SecondDeployment, plan.Balancing: SecondColor,
+		plan.Verifying: FullLoad, plan.Redeploying: SecondDeployment, plan.Balancing: SecondColor, plan.Returning: Return,
 	}[step.Phase]
 }
 
@@ -65,7 +68,8 @@ func WaitsBefore(step plan.Step) bool {
 // the reports that the step has caused, and so includes the last seconds.
 func WaitsAfter(step plan.Step) bool { return step.IsLastToAbort() || EndsBalance(step) }
 
-// EndsBalance reports whether a step gives the second colour its half.
+// EndsBalance reports whether a step gives the second colour, or a returning one, its half.
 func EndsBalance(step plan.Step) bool {
-	return PhaseOf(step) == SecondColor && step.Share.Blue == step.Share.Green
+	phase := PhaseOf(step)
+	return (phase == SecondColor || phase == Return) && step.Share.Blue == step.Share.Green
 }

@@ -66,7 +66,8 @@ var (
 
 // The processes of one colour.
 var (
-	textSpare        = message.Declare("response.spare", "%s fails with the code that works on %s")
-	textProcesses    = message.Declare("response.processes", "both colours run the same code, so check the processes of %s (%s). Repair them, then type promote. A leak in the code would look the same. Evidence: %s")
-	textOtherSuffers = message.Declare("response.other-suffers", "%s suffers too, so the processes of %s are not the cause")
+	textSpare            = message.Declare("response.spare", "%s fails with the code that works on %s")
+	textProcesses        = message.Declare("response.processes", "both colours run the same code, so check the processes of %s (%s). Repair them, then type promote. A leak in the code would look the same. Evidence: %s")
+	textWorseWithOldCode = message.Declare("response.worse-with-old-code", "%s does worse than %s with the old code too, so the new version does not count as aborted: %s")
+	textOtherSuffers     = message.Declare("response.other-suffers", "%s suffers too, so the processes of %s are not the cause")
 )

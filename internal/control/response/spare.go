@@ -33,7 +33,10 @@ func (d *decider) spare(c Condition) Action {
 		return Action{}
 	}
 	f := d.Findings.First(finding.Worse)
-	if c == FirstSuffersAlone {
+	switch c {
+	case BystanderAlone, Different, Suspect:
+		f = d.Findings.First(finding.Suspect)
+	case FirstSuffersAlone:
 		f = d.harm()
 		if contrast := d.Findings.On(finding.WorseAtShare, f.Color); contrast.IsCertain() {
 			f.Text = contrast.Text
@@ -47,6 +50,9 @@ func (d *decider) spareColor(f finding.Finding) Action {
 	sick := f.Color
 	good := sick.Other()
 	m := InSparing{Move: d.newMove(d.carriedShare(good)), Color: sick, Reason: textProcesses.New(message.Color(sick), f.Processes, f.Text)}
+	if d.Phase == Return {
+		m.Reason = textWorseWithOldCode.New(message.Color(sick), message.Color(good), f.Text)
+	}
 	return d.enter(m, Event{Kind: Moved, Cause: Processes, Color: good, Reason: textSpare.New(message.Color(sick), message.Color(good))})
 }
 
@@ -62,7 +68,7 @@ func (d *decider) carriedShare(color sdk.Color) Share {
 	return sdk.Both(100-percent).With(color, percent)
 }
 
-// next asks about the processes when the good colour has carried the traffic for a while.
+// next asks about the processes when the good colour has carried the traffic for a while. A rollback fails instead.
 func (m InSparing) next(d *decider) Action {
 	switch {
 	case d.state.takeAnswer(processesFinding):
@@ -81,6 +87,9 @@ func (m InSparing) next(d *decider) Action {
 	}
 	if !d.mayAsk() || d.held() < hold {
 		return Action{}
+	}
+	if d.Phase == Return {
+		return d.stop(Processes, m.Reason)
 	}
 	d.state.Asked = []string{processesFinding}
 	return Action{Question, Event{Kind: Asked, Cause: Processes, Color: m.Color, Reason: m.Reason}}

@@ -28,7 +28,7 @@ type State struct {
 	// Carried is the largest load that a half has carried well, as a multiple of all traffic in the baseline.
 	// It is 0.5 before the first drain, and only grows after it. 0 means unknown.
 	Carried float64
-	// Overload is a time whose requests the verdict ignores, because they say nothing about the code.
+	// Overload is a time whose requests the verdict ignores, because they say nothing about the present code.
 	Overload Span
 	// RestoredAt is when the first drain was last taken back. It is zero until that share is in force.
 	RestoredAt time.Time
@@ -227,6 +227,18 @@ func (s *State) BeginAbort() { s.Current = nil }
 func (s *State) RedeploySecondColor() {
 	s.Current = nil
 	s.Asked = nil
+}
+
+// Suspend ends the mode and the question, which were about a share that the new code has lost.
+func (s *State) Suspend() {
+	s.Current = nil
+	s.Asked = nil
+	s.Approach = Approach{}
+}
+
+// HasFoundHalfTooSmall reports whether one half has suffered from its load since the last deployment.
+func (s State) HasFoundHalfTooSmall() bool {
+	return s.Attempts.Overloads > 0 || s.Attempts.ExpectsRelapse || s.Experiment().Suspect.isLoad()
 }
 
 // DeployWitness records that the second colour gets the old code.

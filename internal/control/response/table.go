@@ -51,6 +51,7 @@ var Table = map[Phase]map[Condition]Reaction{
 	SecondDeployment: {WorseThanBaseline: Witness},
 	SecondColor:      {Overloaded: Equalize, Worse: Spare, BystanderAlone: Avoid, FailsPlainly: FallBack, Different: Ask, Suspect: Wait, FirstSuffersAlone: Spare, WorseThanBaseline: Witness},
 	LastWatch:        {Worse: Spare, BystanderAlone: Avoid, FailsPlainly: FallBack, Different: Ask, Suspect: Wait, FirstSuffersAlone: Spare, WorseThanBaseline: Witness},
+	Return:           {Worse: Spare, BystanderAlone: Spare, Different: Spare, Suspect: Wait, WorseThanBaseline: Notify},
 }
 
 // CanStop reports whether a finding can keep a release from continuing in the phase.

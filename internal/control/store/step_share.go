@@ -46,6 +46,17 @@ func (s *Store) Share(ctx context.Context, channel string, share sdk.PerColor[in
 	return op.doc, op.awaitConverged(ctx)
 }
 
+// Suspend takes the share, the consumer groups and the jobs from a colour in one publish, and waits for no process. Unlike
+// [Store.Zero], it sets no deadline, so all work that has begun ends by itself.
+func (s *Store) Suspend(ctx context.Context, channel string, color sdk.Color) error {
+	op, err := loadOperation(ctx, s, channel)
+	if err != nil {
+		return err
+	}
+	next, err := transition.Suspend(op.doc.Channel, color)
+	return op.Publish(ctx, next, err, noteSuspend.New(message.Color(color)))
+}
+
 // moveWorkInLoadTest sets the stage of the colour that a load test relieves. Without a share, the colour leaves its base
 // groups, workers and jobs, as it will in the drain. It stays at stage consuming, so that its caches remain fresh and
 // one publish gives it everything back.

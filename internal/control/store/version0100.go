@@ -35,6 +35,7 @@ var (
 	noteProbeZero       = message.Declare("note.probe-zero", "probe: second zero round of %v")
 	noteProbeQuiet      = message.Declare("note.probe-quiet", "probe: %v is quiet")
 	noteZero            = message.Declare("note.zero", "zero %v")
+	noteSuspend         = message.Declare("note.suspend", "suspend %v: no share")
 	noteLift            = message.Declare("note.lift", "lift")
 	noteUndo            = message.Declare("note.undo", "undo to revision %d")
 	noteFinishBalance   = message.Declare("note.finish-balance", "finish: both colours at stage full, share 1:1")

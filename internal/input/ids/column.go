@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/bluegreen-go/bluegreen/internal/input/value"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 )
 
 const (
@@ -178,7 +179,7 @@ func (t *table) newAmbiguousColumnError() error {
 		for j := range first {
 			first[j] = truncateAndQuote(t.rows[j].cell(i))
 		}
-		fmt.Fprintf(&b, "\n  --column %s for %s", quoteForShell(t.columnName(i)), strings.Join(first, ", "))
+		fmt.Fprintf(&b, "\n  --column %s for %s", message.ShellWord(t.columnName(i)), strings.Join(first, ", "))
 	}
 	if width > maxSuggestedColumns {
 		fmt.Fprintf(&b, "\n  --column N for any other column (1 to %d)", width)

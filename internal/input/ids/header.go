@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"unicode"
+
+	"github.com/bluegreen-go/bluegreen/internal/message"
 )
 
 // maxTitleRows is the maximum number of rows above a header.
@@ -21,7 +23,7 @@ func (t *table) extractHeader(column string) error {
 	if at == 0 && !t.beginsWithHeader(column) {
 		if column == "" && t.hasAmbiguousFirstRow() {
 			first := t.rows[0]
-			return fmt.Errorf("line %d: %q could be a header or an id: add --column %s if it is a header, or --column all if it is an id", first.lineNumber, first.cells[0], quoteForShell(first.cells[0]))
+			return fmt.Errorf("line %d: %q could be a header or an id: add --column %s if it is a header, or --column all if it is an id", first.lineNumber, first.cells[0], message.ShellWord(first.cells[0]))
 		}
 		return nil
 	}

@@ -16,6 +16,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/bluegreen-go/bluegreen/internal/input/value"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 )
 
 // Limits of a file. They are checked before the file is split into cells.
@@ -151,7 +152,7 @@ func (t *table) extractIDs(column string) (*List, error) {
 	}
 	l.Warnings = append(l.Warnings, warnAboutUnusualIDs(l.IDs, lines)...)
 	if t.header == nil && len(l.IDs) > 1 && isTypicalColumnName(l.IDs[0]) {
-		l.Warnings = append(l.Warnings, fmt.Sprintf("line %d: %q was read as an id; if it is a header, add --column %s", lines[0], l.IDs[0], quoteForShell(l.IDs[0])))
+		l.Warnings = append(l.Warnings, fmt.Sprintf("line %d: %q was read as an id; if it is a header, add --column %s", lines[0], l.IDs[0], message.ShellWord(l.IDs[0])))
 	}
 	return l, checkNotRoundedToZeros(l.IDs)
 }

@@ -53,11 +53,3 @@ func isContactColumnName(name string) bool {
 func isTypicalColumnName(name string) bool {
 	return isIDColumnName(name) || isContactColumnName(name) || rowNumberHeaderPattern.MatchString(normalizeColumnName(name)) || nonIDHeaderPattern.MatchString(normalizeColumnName(name))
 }
-
-// quoteForShell returns a name in the form in which an operator types it after a flag.
-func quoteForShell(name string) string {
-	if strings.ContainsAny(name, " \t'\"$`\\()&;|<>*?#!") {
-		return "'" + strings.ReplaceAll(name, "'", `'\''`) + "'"
-	}
-	return name
-}

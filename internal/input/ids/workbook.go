@@ -14,6 +14,7 @@ import (
 	"github.com/xuri/excelize/v2"
 
 	"github.com/bluegreen-go/bluegreen/internal/input/value"
+	"github.com/bluegreen-go/bluegreen/internal/message"
 )
 
 // maxUnpackedBytes is the maximum size of a workbook after decompression, in bytes.
@@ -92,7 +93,7 @@ func selectSheet(book *excelize.File, name string) (string, error) {
 			continue
 		}
 		if t, err := readSheet(book, sheet, 1); err != nil || len(t.rows) > 0 {
-			selected, flags = sheet, append(flags, "--sheet "+quoteForShell(sheet))
+			selected, flags = sheet, append(flags, "--sheet "+message.ShellWord(sheet))
 		}
 	}
 	if len(flags) > 1 {

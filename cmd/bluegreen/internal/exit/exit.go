@@ -40,7 +40,7 @@ var CodeDescriptions = []string{
 	ProblemsFound:  "lint, check-traces or notify test has found a problem",
 	ProxyOutdated:  "the change is published, but the --on-publish command failed, or the proxy is out of date or cannot be checked",
 	ReleaseRunning: "the release is running",
-	NeedsOperator:  "the release needs an operator: it is waiting, paused, failed or aborted, or no process runs it",
+	NeedsOperator:  "the release needs an operator: it is waiting, paused, failed or aborted, no process runs it, or this command has rolled it back after an abort",
 	ReleaseGivenUp: "the release was given up or rolled back: all processes have the old code",
 	AllRestarted:   "`batch next`: all processes have restarted",
 }

@@ -27,6 +27,12 @@ func ErrorForRelease(rec *record.Record, problem error) error {
 	return releaseStateError{fmt.Errorf("channel %s: %w: its status is %s", rec.Channel, reason, rec.State.Status)}
 }
 
+// ErrorForOwnRollback returns the error of a runner whose release has rolled back by itself. It has the exit code of an
+// abort, and also wraps [ErrReleaseGivenUp].
+func ErrorForOwnRollback(rec *record.Record) error {
+	return releaseStateError{fmt.Errorf("channel %s: %w after an abort; %w to fix the code", rec.Channel, ErrReleaseGivenUp, ErrNeedsOperator)}
+}
+
 // WaitsForOperator reports whether a release with this status continues only after a command.
 func WaitsForOperator(s record.Status) bool {
 	return s == record.Waiting || s == record.Paused || s == record.Failed || s == record.Aborted

@@ -37,7 +37,7 @@ func WriteFact(out io.Writer, label, text string) {
 func WriteSummary(out io.Writer, b *status.Board, isVerbose bool) {
 	rec := b.Release
 	t := b.Timeline
-	if rec.State.Status == record.Aborted && !isVerbose {
+	if isAborted := rec.State.Status == record.Aborted || rec.State.Over() && rec.HasOwnRollback(); isAborted && !isVerbose {
 		writeAborted(out, b)
 		return
 	}
@@ -120,7 +120,11 @@ func writeAborted(out io.Writer, b *status.Board) {
 		}
 		WriteFact(out, "cause", text)
 	}
-	WriteFact(out, "traffic", t.Traffic.String())
+	if rec.State.Over() {
+		WriteFact(out, "traffic", "both colours serve again, with the old code")
+	} else {
+		WriteFact(out, "traffic", t.Traffic.String())
+	}
 	writeProblems(out, b, false)
 	writeNext(out, rec.Channel, t)
 }

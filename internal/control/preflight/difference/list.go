@@ -31,6 +31,11 @@ type Difference struct {
 	Refusal message.Message `yaml:"refusal,omitempty" json:"refusal,omitzero"`
 }
 
+// ChangesSubscription reports whether a consumer group has other topics or selectors in the new code.
+func ChangesSubscription(d Difference) bool {
+	return d.Kind == "subscription" && d.Change != changeUnknown
+}
+
 // String returns the English text of [Difference.Message].
 func (d Difference) String() string { return d.Message().String() }
 

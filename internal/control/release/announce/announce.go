@@ -130,7 +130,7 @@ func (n *Notifier) Changes(ctx context.Context, rec *record.Record) {
 	if len(rec.Log) == 0 || !n.open(rec) {
 		return
 	}
-	n.lastNotifiedRevision = cmp.Or(n.lastNotifiedRevision, rec.Log[len(rec.Log)-1].Revision-1)
+	n.lastNotifiedRevision = cmp.Or(n.lastNotifiedRevision, lastRevisionToRepeat(rec)-1)
 	for i, c := range rec.Log {
 		if c.Revision <= n.lastNotifiedRevision {
 			continue
@@ -142,14 +142,14 @@ func (n *Notifier) Changes(ctx context.Context, rec *record.Record) {
 			next = rec.Log[i+1].Step
 			health = record.LastVerdictIn(rec.Log[:i+1])
 		}
-		if c.Input == record.Done && (c.Status == record.Aborted || c.Status == record.GivenUp) {
+		if c.Input == record.Done && (c.Status == record.Aborted || c.Status == record.GivenUp) || c.IsOwnRollback() {
 			c.Why = record.ReasonToGoBack(rec.Log[:i+1]).Redact(outbound.RedactURLs)
 		}
-		messages := newNotifications(rec, c, next)
+		messages := notificationsInLog(rec, c, rec.Log[i+1:], next)
 		if len(messages) == 0 {
 			continue
 		}
-		isLast := i == len(rec.Log)-1
+		isLast := c.Revision == rec.LastChange().Revision
 		t := n.timeline(ctx, rec, isLast && (c.IsLastChanceToAbort || slices.Contains(eventsForChange(c), plan.NeedsPerson)))
 		for _, m := range messages {
 			addTimeline(&m, rec, c, t)
@@ -165,6 +165,26 @@ func (n *Notifier) Changes(ctx context.Context, rec *record.Record) {
 			n.sender.Send(m)
 		}
 	}
+}
+
+// lastRevisionToRepeat returns the revision of the last change, or of the stop that the runner has answered with it.
+func lastRevisionToRepeat(rec *record.Record) int64 {
+	if last := len(rec.Log) - 1; last > 0 && rec.Log[last].IsOwnRollback() {
+		return rec.Log[last-1].Revision
+	}
+	return rec.LastChange().Revision
+}
+
+// notificationsInLog is [newNotifications] for a change that the runner may have answered by itself.
+func notificationsInLog(rec *record.Record, c record.Change, later []record.Change, next string) []notify.Message {
+	switch {
+	case len(later) == 0:
+	case later[0].Input == record.Suspend && c.Status == record.Failed:
+		c.Why = message.Join(c.Why.Whole(), later[0].Why)
+	case later[0].IsOwnRollback():
+		return slices.DeleteFunc(newNotifications(rec, c, next), func(m notify.Message) bool { return m.Event == plan.NeedsPerson })
+	}
+	return newNotifications(rec, c, next)
 }
 
 // Close sends the remaining messages.
@@ -259,7 +279,7 @@ func eventsForChange(c record.Change) []plan.Event {
 		all = append(all, plan.NeedsPerson)
 	}
 	switch c.Input {
-	case record.Shift:
+	case record.Shift, record.Suspend:
 		return all
 	case inputNotice:
 		return []plan.Event{plan.NeedsPerson}
@@ -305,7 +325,7 @@ func addTimeline(m *notify.Message, rec *record.Record, c record.Change, t *time
 		m.Actor = string(t.Events[i].Actor)
 		m.Progress = t.Events[i].Text.String()
 	}
-	if c.Revision != rec.Log[len(rec.Log)-1].Revision {
+	if c.Revision != rec.LastChange().Revision {
 		return
 	}
 	if m.Event != plan.StepEnded {
@@ -326,6 +346,9 @@ func advise(rec *record.Record, t *timeline.Timeline) (text, commands string) {
 			text += "; other commands: " + strings.Join(others, ", ")
 		}
 		return text, strings.Join(append([]string{t.Next.Command}, others...), " ")
+	case rec.State.Over():
+		text, _ = t.Advice(rec.Channel)
+		return text, ""
 	case rec.IsLastChanceToAbort() && !rec.Step().Manual && slices.Contains(t.Others, abort):
 		return fmt.Sprintf("if the new code is bad, run \"bluegreen %s %s\" now", abort, rec.Channel), abort
 	case len(rec.Log) > 0 && record.IsBlockedAbort(rec.Log[len(rec.Log)-1]):

@@ -8,13 +8,13 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/outbound"
 	"github.com/bluegreen-go/bluegreen/internal/control/plan"
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
+	"github.com/bluegreen-go/bluegreen/internal/control/response"
 	"github.com/bluegreen-go/bluegreen/internal/control/status/timeline"
 	"github.com/bluegreen-go/bluegreen/internal/message"
 )
 
 // FailedMove tells people that the share of the response could not be published. It may be called concurrently.
-func (n *Notifier) FailedMove(rec *record.Record, cause error) {
-	share := rec.Watch().AddedShare()
+func (n *Notifier) FailedMove(rec *record.Record, share response.Share, cause error) {
 	what := fmt.Sprintf("the runner could not move the traffic to blue=%d green=%d", share.Blue, share.Green)
 	if n.isDue(what) {
 		n.notifyProblem(rec, what+": "+outbound.RedactURLs(cause.Error()), "remove the cause now, because the gate cannot protect users")

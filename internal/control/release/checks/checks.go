@@ -138,13 +138,16 @@ func health(s *Snapshot, m *Memory) Result {
 	cause, _ := rec.ReasonAgainstRollback()
 	o := measure.Observation{
 		Reports: f.Reports, Verdict: f.Verdict, Coverage: f.Coverage,
-		Plan: rec.ParsedPlan(), Step: rec.Step(), Phase: response.Unwatched, Moment: s.Moment, Since: rec.Since, Patience: g.Patience,
+		Plan: rec.WatchedPlan(), Step: rec.Step(), Phase: response.Unwatched, Moment: s.Moment, Since: rec.Since, Patience: g.Patience,
 		IsOverridden: rec.IsOverridden(g.Name) && !f.Coverage.IsCompared, HasPublishFailed: m.HasPublishFailed,
 		Share: f.Rules.Share, PublishedAt: f.PublishedAt, IsByHand: f.Rules.Release.ByHand,
 		CanRestore: rec.CanRestore(), IsDeploying: rec.IsDeploying(s.Now), HasOldCodeFailed: cause == response.OldCode,
 	}
 	if f.Rules.IsActive() {
 		o.Phase = rec.WatchPhase()
+		if rec.IsSuspended() && f.Rules.Share.Of(rec.First()) == 0 { // no experiment may give the new code requests again
+			o.Phase = min(o.Phase, response.FirstDeployment)
+		}
 		o.Counts = baseline.Sum(f.Rules, f.Counts, s.Now)
 		o.IsUnreadable = f.Unreadable != nil
 		o.AwaitsReports = f.AwaitsReports

@@ -12,11 +12,11 @@ import (
 
 var (
 	textUnanswered = message.Declare("question.unanswered", "no operator has answered the health gate within %s (waits.answer); %s, and %s; the question was: %s")
-	textOnOldCode  = message.Declare("question.old-code", "%s keeps %s of the requests with the old code")
-	textOnNewCode  = message.Declare("question.new-code", "%s keeps %s of the requests with the new code")
+	textOnOldCode  = message.Declare("question.old-code", "%s had %s of the requests with the old code")
+	textOnNewCode  = message.Declare("question.new-code", "%s had %s of the requests with the new code")
 )
 
-// questionUnanswered fails the step when a question of the gate has waited as long as the plan allows. It moves no traffic.
+// questionUnanswered fails the step when a question of the gate has waited as long as the plan allows.
 func questionUnanswered(s *Snapshot, _ *Memory) Result {
 	rec := s.Record
 	limit := rec.ParsedPlan().Waits.Answer

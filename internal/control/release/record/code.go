@@ -135,6 +135,8 @@ func (r *Record) conditions() Conditions {
 		IsSecondRejected:  r.Code.Of(second).IsRejected,
 		IsSecondSpared:    r.SparedColor() == second,
 		HasFailedLoadTest: r.hasFailedLoadTest(),
+		IsOnTrial:         r.ReturnsOnTrial(),
+		IsSuspended:       r.IsSuspended(),
 		Rollback:          r.rollbackWay,
 		Skips:             r.SkipsStep,
 	}

@@ -35,7 +35,12 @@ type Facts struct {
 	SkipsRamp bool `yaml:"skipsRamp,omitempty" json:"skipsRamp,omitempty"`
 	// IsRevert means that the release only returns services to their previous versions.
 	IsRevert bool `yaml:"revert,omitempty" json:"revert,omitempty"`
-	// Warning says that the plan repeats an earlier release, and replaces a newer one.
+	// RollsBackByItself means that a runner may roll back after an abort by a gate. Version 0.10.0 drops it when it
+	// changes the record, and its operator then expects the release to wait.
+	RollsBackByItself bool `yaml:"rollsBackByItself,omitempty" json:"rollsBackByItself,omitempty"`
+	// Postponed has the overrides of a step that the release has left to ramp again.
+	Postponed Postponed `yaml:"postponed,omitempty" json:"-"`
+	// Warning says that the plan repeats an earlier release, replaces a newer one, or leaves out a part of the one that it fixes.
 	Warning string `yaml:"warning,omitempty" json:"warning,omitempty"`
 	// Inherited is zero unless the release has replaced another one.
 	Inherited Inherited `yaml:"-" json:"-"`

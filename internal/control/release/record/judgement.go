@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/control/plan"
+	"github.com/bluegreen-go/bluegreen/internal/control/response"
 	"github.com/bluegreen-go/bluegreen/internal/control/verdict"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -14,7 +15,7 @@ import (
 // a cause that a rollback does not remove.
 func (r *Record) IsFaulty() bool {
 	switch s := r.State; {
-	case s.Over():
+	case s.Over(), r.HasFailedTrial():
 		return false
 	case s.IsRollback():
 		return true
@@ -62,8 +63,8 @@ func (r *Record) Trial(ch *sdk.Channel, reports []sdk.Report, now time.Time) (ve
 	t.Overload = verdict.Span(r.Watch().Overload)
 	t.Unchanged = r.UnchangedServices(ch)
 	t.Bystanders = r.Watch().Relations.Update(ch, t.Unchanged, reports).Bystanders
-	if r.TriesSecondColor() {
-		t.New = r.First().Other()
+	if r.TriesSecondColor() || r.WatchPhase() == response.Return {
+		t.New = r.WatchedPlan().First.Other()
 		t.Settings = settingsForSecondColor(t.Settings)
 		return t, true
 	}

@@ -69,6 +69,10 @@ type Conditions struct {
 	IsSecondSpared bool
 	// HasFailedLoadTest means that the first drain was taken back, and has not begun again.
 	HasFailedLoadTest bool
+	// IsOnTrial means that the runner has begun the rollback, and compares the returning colour with the other one.
+	IsOnTrial bool
+	// IsSuspended means that the new code has lost its share in the present step.
+	IsSuspended bool
 	// Rollback is the way back that the running processes allow.
 	Rollback RollbackWay
 	// Skips selects the steps that the release leaves out. It may be nil.
@@ -109,6 +113,10 @@ func (m *Machine) transition(s State, in Input, c Conditions) (State, error) {
 		return refuse(textHasStatus, s.statusMessage())
 	case in == Abandon:
 		return State{Status: GivenUp, At: len(m.steps), IsAbandoned: true}, nil
+	case in == GateBad && c.IsOnTrial && s.Status == Running && s.ReturnsFirstColor() && m.Step(s).Kind == plan.Share:
+		// The colour is drained again. So whatever continues the rollback must open it first.
+		s.Status, s.At = Failed, m.opening(s)
+		return s, nil
 	case s.IsRollback() && slices.Contains([]Input{Abort, GateBad, GiveUp}, in):
 		// An abort sends all traffic to the second colour. A rollback may have drained that colour, or be deploying it.
 		return refuse(textRollingBack)
@@ -129,6 +137,8 @@ func (m *Machine) nextByInput(s State, in Input, c Conditions, refuse refuseFunc
 		return m.beginWitness(s, refuse)
 	case Dismiss:
 		return m.dismissWitness(s, refuse)
+	case Suspend:
+		return m.suspend(s, refuse)
 	case Done:
 		return m.completeStep(s, c, refuse)
 	case Fail:
@@ -261,6 +271,8 @@ func (m *Machine) retry(s State, c Conditions, refuse refuseFunc) (State, error)
 	switch {
 	case c.redeploysSparedColor(s), hasFailedOnSecond: // the second colour needs new processes
 		return m.deployAgain(plan.Redeploying), nil
+	case s.Status == Failed && c.IsSuspended:
+		return m.rampAgain(), nil
 	case s.Status == Failed:
 		s.Status = Running
 		s.Why = ""
@@ -269,6 +281,11 @@ func (m *Machine) retry(s State, c Conditions, refuse refuseFunc) (State, error)
 		return m.deployAgain(plan.Deploying), nil
 	}
 	return refuse(textHasStatus, s.Status.Message())
+}
+
+// opening returns the index of the first step that opens a colour, on the route of a state.
+func (m *Machine) opening(s State) int {
+	return slices.IndexFunc(m.Steps(s), func(step plan.Step) bool { return step.Kind == plan.Open })
 }
 
 // deployAgain returns the first state of a deployment.

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/bluegreen-go/bluegreen/internal/control/fleet"
+	"github.com/bluegreen-go/bluegreen/internal/control/preflight/difference"
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
 	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -78,6 +79,9 @@ func (r *Record) RecordStatus(st *store.Status, hasOpened bool) {
 	}
 	r.Facts.After = r.ServiceVersions(st, r.First())
 	r.Facts.Differences = st.Differences[:min(len(st.Differences), MaxDifferences)]
+	if slices.ContainsFunc(st.Differences, difference.ChangesSubscription) { // the old code would skip the messages that wait for a fix
+		r.Facts.RollsBackByItself = false
+	}
 }
 
 // RecordPatches records the versions that teams have given to their unchanged services. A service without a

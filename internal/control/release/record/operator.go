@@ -13,11 +13,11 @@ func (r *Record) TurnedBackBy() string {
 		return ""
 	}
 	for _, c := range slices.Backward(r.Log) {
-		switch c.Input {
-		case Abort, Rollback, GiveUp:
-			return c.By
-		case GateBad, Witness:
+		switch {
+		case c.Input == GateBad, c.Input == Witness, c.IsOwnRollback():
 			return ""
+		case c.Input == Abort, c.Input == Rollback, c.Input == GiveUp:
+			return c.By
 		}
 	}
 	return ""

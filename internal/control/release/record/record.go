@@ -12,6 +12,7 @@
 //     have the new code.
 //   - The way back: rollback.go chooses between an abort and the deployment of both colours. possible.go says which
 //     commands are possible, and proves that the second colour is untouched.
+//   - Without an operator: own_rollback.go follows an abort by a gate, and suspension.go the end of the last runner.
 //   - Harm: watch.go connects the release with package response, and witness.go brings the old code back for a comparison.
 //   - The document: the files stored*.go read and write it. earlier_*.go read the records of earlier versions,
 //     later_versions.go those of later ones, and version0100.go has what the programs of 0.10.0 need.
@@ -170,6 +171,7 @@ func Begun(p *plan.Plan, text, stage string) *Record {
 	r.State = r.machine.Begin()
 	r.Code = r.machine.Code(r.State)
 	r.watch = monitor.Begin(p)
+	r.Facts.RollsBackByItself = p.RollsBackByItself()
 	return r
 }
 
@@ -236,6 +238,7 @@ func (r *Record) After(c Change, ch *sdk.Channel, now time.Time) (*Record, error
 		changed.Overrides = nil
 	}
 	changed.State = next
+	changed.keepOverridesForNextRamp(r, in)
 	if slices.Contains([]Input{Fail, GateBad, Ask, AbortTooLate, Abort, Rollback, Witness, Dismiss}, in) {
 		changed.setReason(c.Why)
 	}
@@ -246,7 +249,7 @@ func (r *Record) After(c Change, ch *sdk.Channel, now time.Time) (*Record, error
 	if !slices.Contains([]Input{Elapsed, Fail, Override, Shift}, in) {
 		changed.Base = ch.Revision
 	}
-	if in != Override && in != Shift { // the hold time continues
+	if in != Override && in != Shift && (in != Suspend || leavesStep) { // the hold time continues
 		changed.Since = now
 	}
 	changed.updateWatch(r, in, now)

@@ -59,7 +59,7 @@ func (r *Record) RecordResultsAtStop(h *verdict.Health, revision int64) {
 	switch {
 	case !r.State.isGoingBack():
 		r.Facts.ResultsAtStop = nil
-	case h != nil && h.New == r.First() && next >= 0 && (r.Log[next].Input == Abort || r.Log[next].Input == Rollback):
+	case h != nil && h.New == r.First() && next >= 0 && !r.HasOwnRollback() && (r.Log[next].Input == Abort || r.Log[next].Input == Rollback):
 		r.Facts.ResultsAtStop = limitOperations(resultsOf(h))
 	}
 }
@@ -106,6 +106,9 @@ type Findings struct {
 // RecordFindings keeps the findings of a state that ends with an input, for the time after the comparison. A deployment
 // of the first colour outdates the results.
 func (r *Record) RecordFindings(in Input, f Findings) {
+	if r.Step().Phase == plan.Returning { // its verdict is about the old code
+		return
+	}
 	r.Facts.Results = limitOperations(r.results(f.Health))
 	if r.Step().Phase == plan.Deploying {
 		r.Facts.Results = nil

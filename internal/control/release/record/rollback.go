@@ -40,7 +40,7 @@ func (m *Machine) rollback(s State, c Conditions, refuse refuseFunc) (State, err
 		return m.redeployBoth(m.plan.First, ""), nil
 	case way == byAbort && !s.Over() && !s.isInAbort() && m.Step(s).Phase == plan.Redeploying:
 		return State{Status: Aborting, At: s.At, Deployed: true}.on(turningBack), nil
-	case s.IsRollback() && s.Status != Failed && s.Status != Paused:
+	case s.IsRollback() && s.Status != Failed && s.Status != Paused && !c.IsOnTrial: // an operator ends the trial
 		return refuse(textAlreadyRollingBack)
 	case s.route() == witnessing:
 		return m.redeployBoth(m.plan.First.Other(), ""), nil

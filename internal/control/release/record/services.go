@@ -6,6 +6,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/internal/control/fleet"
 	"github.com/bluegreen-go/bluegreen/internal/control/plan"
+	"github.com/bluegreen-go/bluegreen/internal/control/response"
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -130,13 +131,14 @@ func (r *Record) MendsOutage() bool {
 	return slices.ContainsFunc(slices.Collect(maps.Keys(r.Facts.Down)), r.DeploysService)
 }
 
-// SkipsStep reports whether the step would only keep users on code that serves nothing, or would give the
-// new code too few requests.
+// SkipsStep reports whether the step would only keep users on code that serves nothing, would give the
+// new code too few requests, or has a share that a trial replaces.
 func (r *Record) SkipsStep(step plan.Step) bool {
 	if r.watch.RampPace(r.plan).Skips(step) {
 		return true
 	}
 	skipsDrain := step.Phase == plan.Draining && r.MendsOutage()
 	skipsRamp := step.Phase == plan.Ramping && r.Facts.SkipsRamp
-	return step.Kind == plan.Share && (skipsDrain || skipsRamp)
+	skipsBalance := step.Phase == plan.Returning && !response.EndsBalance(step) && r.ReturnsOnTrial()
+	return step.Kind == plan.Share && (skipsDrain || skipsRamp || skipsBalance)
 }

@@ -75,6 +75,7 @@ const (
 	AbortTooLate Input = "too-late" // the deployment has replaced the old code before the abort could end it
 	Witness      Input = "witness"  // harm lasts while no old code runs, so the second colour gets it again
 	Dismiss      Input = "dismiss"  // the witness has done worse, so the second colour gets the new code again
+	Suspend      Input = "suspend"  // nothing watches the new code, so it loses its share, and must ramp again
 	Abandon      Input = "abandon"  // a controller has replaced the code of both colours without the release
 )
 

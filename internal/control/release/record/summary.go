@@ -90,7 +90,9 @@ func (r *Record) Summary() Summary {
 		case GateBad:
 			s.Why = cmp.Or(c.Why, s.Why)
 		case Abort, Rollback, Abandon:
-			s.Why, s.EndedBy = cmp.Or(c.Why, s.Why), c.By
+			if !c.IsOwnRollback() {
+				s.Why, s.EndedBy = cmp.Or(c.Why, s.Why), c.By
+			}
 		case GiveUp:
 			s.EndedBy, wasGivenUp = c.By, true
 		case Retry, AbortTooLate:

@@ -11,14 +11,14 @@ import (
 func (r *Record) IsUrgent() bool { return r.Facts.IsRevert || r.Replaces != nil || r.MendsOutage() }
 
 // ServicesNeedingTrial returns the services whose new code must do some work before the old code goes: those with a
-// new version in deploy.versions. It returns none if an operator accepts the new code anyway, or if users or other
-// teams are waiting for the release.
+// new version in deploy.versions, unless a replaced release has found that version healthy. It returns none if an operator
+// accepts the new code anyway, and for a revert or the fix of an outage.
 func (r *Record) ServicesNeedingTrial() (services []string) {
-	if r.IsUrgent() || r.plan.Idle || r.plan.Verify.Manual {
+	if r.Facts.IsRevert || r.MendsOutage() || r.plan.Idle || r.plan.Verify.Manual {
 		return nil
 	}
 	for service := range r.plan.Deploy.Versions { // a controller has none
-		if r.DeploysService(service) {
+		if r.DeploysService(service) && !r.Facts.Inherited.Evidence[service].IsHealthy {
 			services = append(services, service)
 		}
 	}

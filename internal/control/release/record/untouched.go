@@ -84,11 +84,12 @@ func (r *Record) isCorrectedBy(p *plan.Plan) bool {
 // RepeatedFailure returns the input of an operator that has led to the same failure as the one before it: the same
 // step has failed with the same cause, and no step of that kind has succeeded since. Otherwise it returns "".
 func (r *Record) RepeatedFailure() (in Input) {
-	if r.State.Status != Failed || len(r.Log) == 0 || r.Log[len(r.Log)-1].Input != Fail {
+	log := r.logBeforeSuspension()
+	if r.State.Status != Failed || len(log) == 0 || log[len(log)-1].Input != Fail {
 		return ""
 	}
-	last := r.Log[len(r.Log)-1]
-	for _, c := range slices.Backward(r.Log[:len(r.Log)-1]) {
+	last := log[len(log)-1]
+	for _, c := range slices.Backward(log[:len(log)-1]) {
 		switch {
 		case c.Input == Retry || c.Input == Rollback:
 			in = cmp.Or(in, c.Input)

@@ -17,6 +17,14 @@ import (
 // Watch returns the stored state of the response.
 func (r *Record) Watch() monitor.State { return r.watch }
 
+// WithMeasurementsOf returns a copy of the record with what a runner has measured since its last change.
+func (r *Record) WithMeasurementsOf(known monitor.State) *Record {
+	measured := *r
+	measured.watch = r.watch.WithMeasurementsOf(known)
+	measured.watch.Carried = max(r.watch.Carried, known.Carried)
+	return &measured
+}
+
 // HealthGate returns the plan's first gate with [plan.Health], or nil. It watches the steps outside [plan.Step.During].
 func (r *Record) HealthGate() *plan.Gate {
 	if i := slices.IndexFunc(r.plan.Gates, func(g plan.Gate) bool { return g.Health != nil }); i >= 0 {
@@ -44,6 +52,8 @@ func (r *Record) Moment() response.Moment {
 func (r *Record) WatchPhase() response.Phase {
 	step := r.Step()
 	switch phase := response.PhaseOf(step); {
+	case phase == response.Return && r.ReturnsOnTrial():
+		return phase
 	case r.State.Over(), r.State.isGoingBack(), r.HealthGate() == nil:
 		return response.Unwatched
 	case r.State.DeploysWitness():
@@ -72,7 +82,7 @@ func (r *Record) ComparingGates() (gates []plan.Gate) {
 	for _, i := range r.Step().During {
 		gates = append(gates, r.plan.Gates[i])
 	}
-	if r.TriesSecondColor() {
+	if r.TriesSecondColor() || r.WatchPhase() == response.Return {
 		g := *r.HealthGate()
 		g.Health = settingsForSecondColor(g.Health)
 		gates = append(gates, g)
@@ -106,7 +116,7 @@ func (r *Record) colorOnTrial() sdk.Color {
 	case slices.ContainsFunc(r.Step().During, func(i int) bool { return !r.IsOverridden(r.plan.Gates[i].Name) }):
 		return r.First()
 	case len(r.ComparingGates()) > 0:
-		return r.First().Other()
+		return r.WatchedPlan().First.Other()
 	case r.WatchPhase() == response.FirstDrain && (r.watch.Mode().HasOwnShare() || r.Step().Hold > 0):
 		return r.First().Other()
 	}
@@ -139,8 +149,12 @@ func (r *Record) updateWatch(before *Record, in Input, now time.Time) {
 	switch {
 	case r.State.Status == Aborting: // the abort may still turn out to be too late
 		r.watch.BeginAbort()
-	case r.State.isGoingBack():
+	case r.State.isGoingBack() && (in == Rollback || r.WatchPhase() != response.Return):
 		r.watch.EndAbort()
+	case in == Done && r.WatchPhase() == response.Return:
+		r.watch.Overload = r.timeBeforeReturn()
+	case in == Suspend:
+		r.watch.Suspend()
 	case in == Witness:
 		r.watch.DeployWitness()
 	case in == Done && before.State.DeploysWitness() && r.State.route() != witnessing:
@@ -184,7 +198,7 @@ func (r *Record) hasFailedLoadTest() bool {
 func (r *Record) AddVerdict(c Change, watch monitor.State, health verdict.Answer) Change {
 	c.watch = &watch
 	misleads := (!watch.Harm.IsZero() || watch.Episode.Exists()) && HealthState(health) == verdict.Healthy // two colours that fail alike pass their comparison
-	if r.Step().Phase != plan.Balancing && !misleads {                                                     // a verdict on the second colour is about its hosts
+	if !r.comparesSameCode() && !misleads {
 		c.Health = health.Text
 		c.HealthState = HealthState(health)
 	}
@@ -192,6 +206,11 @@ func (r *Record) AddVerdict(c Change, watch monitor.State, health verdict.Answer
 		c.Asked = strings.Join(watch.Asked, "\n")
 	}
 	return c
+}
+
+// comparesSameCode reports whether a verdict is about the hosts of a colour, because both colours have the same code.
+func (r *Record) comparesSameCode() bool {
+	return r.Step().Phase == plan.Balancing || r.Step().Phase == plan.Returning
 }
 
 // HealthState returns the state of the verdict behind an answer; "" if it has none.
@@ -251,9 +270,12 @@ func (r *Record) IsLastChanceToAbort() bool {
 }
 
 // Conviction returns the reason for which a gate has aborted the code that the release has deployed last; "" if none has.
+// It also returns "" if the colour has then done worse with the old code too.
 func (r *Record) Conviction() string {
 	for i, c := range slices.Backward(r.Log) {
 		switch {
+		case c.failsTrial():
+			return ""
 		case c.Input == GateBad && c.Status == Aborting:
 			return c.Why.String()
 		case c.Input == Retry && i > 0 && r.Log[i-1].Status == Aborted:

@@ -32,6 +32,14 @@ func (e *Executor) missingDeployment(rec *record.Record) []given.Command {
 	return e.Commands.Missing(given.OfDeployment(rec.ParsedPlan()))
 }
 
+// CheckMayDeploy returns [ErrNotGiven] if the runner was not given the deployment of the plan.
+func (e *Executor) CheckMayDeploy(rec *record.Record) error {
+	if len(e.missingDeployment(rec)) > 0 {
+		return ErrNotGiven
+	}
+	return nil
+}
+
 // MissingGateCommand describes a command of a gate that this runner was not given, and announces it. It returns "" if
 // there is none. waited is the time since the step has begun to wait for its gates.
 func (e *Executor) MissingGateCommand(ctx context.Context, rec *record.Record, g *plan.Gate, waited time.Duration) string {

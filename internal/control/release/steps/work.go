@@ -146,7 +146,7 @@ func (e *Executor) addedShareWork(rec *record.Record) Work {
 		}
 		// The release may already wait for an operator, and then cannot fail.
 		if isMissing = e.lacksAddedShare(ctx, rec); isMissing {
-			e.Notifier.FailedMove(rec, err)
+			e.Notifier.FailedMove(rec, rec.Watch().AddedShare(), err)
 		} else {
 			e.Log.Warn("release: failed to complete a change of the share", "channel", rec.Channel, "error", err)
 		}

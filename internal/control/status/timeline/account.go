@@ -77,6 +77,9 @@ func Of(rec *record.Record, in Input) *Timeline {
 		State: describeState(rec.State), Reason: rec.Reason(), Events: history(rec), LastChance: lastChance(rec),
 		Users: a.withCost(withBystanders(users, bystanders)), Cost: a.withLimitsOfCount(a.watch.Tally.Message(a.watch.Baseline)),
 	}
+	if rec.HasOwnRollback() {
+		t.Reason = cmp.Or(t.Reason, record.ReasonToGoBack(rec.Log))
+	}
 	if users.State == Worse && a.rules != nil {
 		t.Harm = users.Text
 	}

@@ -160,7 +160,12 @@ func (r *reader) describe(c record.Change) (actor Actor, text, detail message.Me
 		return Person, r.describePromote(c), c.Why
 	case record.Witness:
 		return Gate, eventWitness.New(), c.Why
+	case record.Suspend:
+		return Runner, c.Why, message.Message{}
 	case record.Rollback:
+		if c.IsOwnRollback() {
+			return Runner, eventOwnRollback.New(message.Color(r.account.plan.First)), c.Why
+		}
 		if r.previous.IsRollback && r.previous.Status == record.Aborting {
 			return Runner, eventReroute.New(), c.Why
 		}

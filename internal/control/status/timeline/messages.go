@@ -62,6 +62,7 @@ var (
 		response.LoadTest:    message.Declare("timeline.step.load-test", "load test: %s gets %s"),
 		response.RampStart:   message.Declare("timeline.step.ramp-start", "first requests: %s gets %s"),
 		response.SecondStart: message.Declare("timeline.step.second-start", "trial of the second colour: %s gets %s"),
+		response.ReturnStart: message.Declare("timeline.step.return-start", "trial with the old code: %s gets %s"),
 	}
 )
 
@@ -115,6 +116,7 @@ var (
 	nextRun              = message.Declare("timeline.next.run", "no process runs the release; this one continues and watches it")
 	nextThenRun          = message.Declare("timeline.next.then-run", "no process runs the release, so follow it with: bluegreen run %s")
 	nextAfterAbort       = message.Declare("timeline.next.aborted", "only half of the processes serve; a rollback brings %s back with the old code")
+	nextAfterFailedTrial = message.Declare("timeline.next.failed-trial", "repair or restart the processes of %s first; this command then gives them few requests again")
 	nextInBlockedAbort   = message.Declare("timeline.next.blocked-abort", "the abort is blocked, and continues if you remove the cause; a rollback deploys the old code where a changed service lacks it, and the new code serves meanwhile")
 	nextResume           = message.Declare("timeline.next.resume", "the release stays at this share until you resume it")
 	nextDeployByHand     = message.Declare("timeline.next.deploy", "first deploy %s to %s yourself")
@@ -172,6 +174,7 @@ var (
 	eventHarm           = message.Declare("timeline.event.harm", "users fare %s")
 	eventExtend         = message.Declare("timeline.event.extend", "keeps watching")
 	eventRecovered      = message.Declare("timeline.event.recovered", "users fare as before the release again")
+	eventOwnRollback    = message.Declare("timeline.event.own-rollback", "rolls back: %s gets the old code again")
 	eventAborted        = message.Declare("timeline.event.aborted", "%s has all requests, with %s")
 	eventUsersAreBack   = message.Declare("timeline.event.users-back", "all users have %s again: %s has all requests, and %s is drained")
 	eventAbortBlocked   = message.Declare("timeline.event.abort-blocked", "cannot complete the abort")

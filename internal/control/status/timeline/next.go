@@ -1,6 +1,8 @@
 package timeline
 
 import (
+	"strings"
+
 	"github.com/bluegreen-go/bluegreen/internal/control/plan"
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/control/response"
@@ -44,10 +46,7 @@ func action(in record.Input, reason message.Format, args ...any) Action {
 
 func nextAtStop(rec *record.Record, users Users) Action {
 	state := rec.State
-	var last record.Change
-	if len(rec.Log) > 0 {
-		last = rec.Log[len(rec.Log)-1]
-	}
+	last := rec.LastChange()
 	switch {
 	case state.Status == record.Aborted:
 		return action(record.Rollback, nextAfterAbort, message.Color(rec.First()))
@@ -131,6 +130,8 @@ func rollbackOr(other record.Input, rec *record.Record, reason message.Format) A
 func nextAfterFailure(rec *record.Record, last record.Change) Action {
 	watch := rec.Watch()
 	switch {
+	case rec.HasFailedTrial():
+		return action(record.Retry, nextAfterFailedTrial, message.Color(rec.First()))
 	case rec.State.IsRollback():
 		return action(record.Rollback, nextContinueRollback)
 	case last.Input == record.Override:
@@ -187,21 +188,28 @@ func describeLastChance(p *plan.Plan, awaitsPromote bool) message.Message {
 }
 
 // Advice returns the next action as a text, and the further commands that a text offers. An abort has two ways on: the
-// next action, and a fix.
+// next action, and a fix. After the release has rolled back by itself, only the fix is left.
 func (t *Timeline) Advice(channel string) (text string, others []string) {
-	if text = t.Next.Text(channel); t.fixCommand != "" && text != "" {
-		return text + "; to release a fix: " + t.fixCommand, nil
+	if text = t.Next.Text(channel); t.fixCommand == "" {
+		return text, t.Others
 	}
-	return text, t.Others
+	return strings.TrimPrefix(text+"; to release a fix: "+t.fixCommand, "; "), nil
+}
+
+// NamePlanFile puts the name of the plan's file into the advice.
+func (t *Timeline) NamePlanFile(name string) {
+	t.fixCommand = strings.Replace(t.fixCommand, " FILE", " "+message.ShellWord(name), 1)
 }
 
 // fixCommand returns the command that releases a fix after an abort, or "". A controller needs no command.
 func fixCommand(rec *record.Record) string {
 	switch deploy := rec.ParsedPlan().Deploy; {
+	case rec.State.Over() && rec.HasOwnRollback():
+		return "bluegreen apply FILE " + rec.FixFlags()
 	case rec.State.Status != record.Aborted || deploy.Controller != nil:
 		return ""
 	case len(deploy.Versions) > 0:
-		return "bluegreen apply --replace FILE --set SERVICE=VERSION"
+		return "bluegreen apply --replace FILE " + rec.FixFlags()
 	}
 	return "bluegreen apply --replace FILE"
 }

@@ -94,8 +94,11 @@ func (a *account) skips(step plan.Step) bool {
 	return a.rec.SkipsStep(step) || a.watch.RampPace(a.plan).Skips(step)
 }
 
-// pace returns the pace in a state. The runner adds nothing to a way back, or to the drain for a fix.
+// pace returns the pace in a state. The runner adds nothing to an operator's way back, or to the drain for a fix.
 func (a *account) pace(s record.State) response.Pace {
+	if s.ReturnsFirstColor() && a.rec.ReturnsOnTrial() {
+		return a.watch.Pace(a.rec.WatchedPlan())
+	}
 	isUrgent := a.rec.Machine().Step(s).Phase == plan.Draining && (a.rec.Replaces != nil || a.rec.MendsOutage())
 	if s.ReturnsFirstColor() || s.RestoresSecondColor() || isUrgent {
 		return response.Pace{Plan: a.plan}
@@ -110,7 +113,7 @@ func watchStep(of Step, title message.Message, hold time.Duration) Step {
 
 // approachSteps returns the steps for the shares that lead up to a step.
 func (a *account) approachSteps(of Step, step plan.Step, shares []response.Share) (all []Step) {
-	e := response.ApproachEvent(response.PhaseOf(step), a.plan.First)
+	e := response.ApproachEvent(response.PhaseOf(step), a.rec.WatchedPlan().First)
 	least, longest := a.watch.Pace(a.plan).ApproachHold(step)
 	for _, share := range shares {
 		e.Share = share

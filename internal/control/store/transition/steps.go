@@ -185,6 +185,19 @@ func BeginAbort(cur *sdk.Channel, color sdk.Color) (*sdk.Channel, error) {
 	return ValidateDocument(next)
 }
 
+// Suspend returns the document in which a colour is as it was after its opening: it has no share, consumer groups or jobs,
+// but keeps its guests and its broadcast messages. The other colour becomes full.
+func Suspend(cur *sdk.Channel, color sdk.Color) (*sdk.Channel, error) {
+	aborted, err := BeginAbort(cur, color)
+	if err != nil {
+		return nil, err
+	}
+	next := NextRevision(cur)
+	next.Share, next.Stage, next.Standby = aborted.Share, aborted.Stage, color
+	next.Drains = next.Drains.With(color.Other(), sdk.Drain{})
+	return ValidateDocument(next)
+}
+
 // AbortImmediately returns a document that does both steps of an abort in one publish. Requests that
 // are in flight on the colour continue as cross-colour calls.
 func AbortImmediately(cur *sdk.Channel, color sdk.Color) (*sdk.Channel, error) {

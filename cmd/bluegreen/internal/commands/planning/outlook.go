@@ -17,6 +17,9 @@ func printOutlook(out *printer.Printer, result previewResult) {
 	case apply == nil:
 		out.Printf("it is unknown whether apply would begin; this preview uses only the file, not the running processes: %s\n\n", result.OfflineReason)
 		return
+	case apply.Awaits != "":
+		out.Printf("apply would wait until release %s has rolled back, and check this plan then\n\n", status.OneLine(apply.Awaits))
+		return
 	case apply.Instead != "":
 		out.Printf("apply would begin no release: %s\n\n", status.OneLine(apply.Instead))
 		return
@@ -63,7 +66,7 @@ const refusalPrefix = "apply refuses this plan: "
 
 // isInOutlook reports whether [printOutlook] has printed a risk.
 func isInOutlook(apply *release.BeginPreview, risk preview.Risk) bool {
-	if apply != nil && apply.Replaces != "" && risk.Code == "release-in-progress" {
+	if apply != nil && apply.Replaces+apply.Awaits != "" && risk.Code == "release-in-progress" {
 		return true
 	}
 	return apply != nil && slices.ContainsFunc(slices.Concat(apply.Refusals, apply.Waits), func(o release.Obstacle) bool {

@@ -233,6 +233,9 @@ func printOwnMoves(out *printer.Printer, p *plan.Plan) {
 		return
 	}
 	out.Printf("if users fare worse, the runner may move traffic, abort, or ask an operator\n")
+	if p.RollsBackByItself() {
+		out.Printf("after an abort, it rolls back: %s gets the old code again\n", p.First)
+	}
 	if p.Verify.AllowsWitness() && !p.Deploy.Manual {
 		out.Printf("it may also deploy the old code to %s again, as a witness\n", p.First.Other())
 	}

@@ -58,7 +58,11 @@ of a release that has deployed nothing (see --replace).
 Other edits of the file have no effect. If the release is completed and still in force, apply
 exits 0. --dry-run shows what apply would store; "bluegreen plan" shows the steps of the release.
 
-In a pipeline, add --fail-fast: apply then exits 10 when the release is aborted or has failed,
+After an abort by a gate, a release with versions rolls back by itself, and apply exits 10.
+A manual step or keepAborted in the plan makes it wait for an operator instead. If the last
+runner is interrupted, it first takes the share from new code that nobody has accepted.
+
+In a pipeline, add --fail-fast: apply then exits 10 when the release stays aborted or has failed,
 instead of waiting for an operator. --wait makes it wait for another release that uses the
 channel or one of its services. --replace starts a hotfix instead of a release that is aborted,
 paused, has failed or has no runner; the hotfix continues with the colour that is drained.
@@ -81,6 +85,9 @@ requires a manual start.`,
 			}
 			if err := input.ReadConfigFiles(filepath.Dir(args[0]), stages); err != nil {
 				return err
+			}
+			if args[0] != "-" {
+				r.appliedFile = args[0]
 			}
 			return applyStages(cmd.Context(), r, stages, f)
 		},

@@ -93,7 +93,7 @@ func (b *beginning) logRisksWithoutRamp() {
 const beginRetryInterval = 2 * time.Second
 
 // retryWhileInUse repeats an attempt while another release uses the channel or one of its services,
-// until the time of --wait is over.
+// until the time of --wait is over. It always waits for a release that rolls back by itself.
 func (b *beginning) retryWhileInUse(ctx context.Context, attempt func() error) error {
 	for deadline, logged := time.Now().Add(b.flags.otherReleaseTimeout), ""; ; {
 		err := attempt()
@@ -101,15 +101,20 @@ func (b *beginning) retryWhileInUse(ctx context.Context, attempt func() error) e
 		if isInUse := errors.Is(err, record.ErrRuns) || errors.Is(err, sdk.ErrConflict) || isRefused && rule.Rule == transition.RuleS3; !isInUse {
 			return err
 		}
-		if err = b.withUnattendedReleases(ctx, err); b.client.IsDryRun || !time.Now().Before(deadline) {
+		limit, interval := "", beginRetryInterval
+		if !errors.Is(err, release.ErrRollingBack) {
+			err = b.withUnattendedReleases(ctx, err)
+			limit, interval = " until "+message.Stamp(deadline)+" at the latest", min(interval, time.Until(deadline))
+		}
+		if b.client.IsDryRun || interval <= 0 {
 			return err
 		}
 		if logged != err.Error() {
 			logged = err.Error()
-			b.client.Out.Logf("waiting until %s at the latest: %s\n", message.Stamp(deadline), logged)
+			b.client.Out.Logf("waiting%s: %s\n", limit, logged)
 			b.client.Activity.Set("waiting: "+logged, 0)
 		}
-		if !pause.For(ctx, min(beginRetryInterval, time.Until(deadline))) {
+		if !pause.For(ctx, interval) {
 			return context.Cause(ctx)
 		}
 	}

@@ -12,7 +12,6 @@ import (
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/input"
 	"github.com/bluegreen-go/bluegreen/internal/control/plan"
 	"github.com/bluegreen-go/bluegreen/internal/control/plan/given"
-	"github.com/bluegreen-go/bluegreen/internal/control/release"
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 )
 
@@ -90,10 +89,11 @@ func (r *runner) offer(ctx context.Context, missing []given.Command) (isAccepted
 
 // offerWhileRunning offers the missing commands of a release that is about to run. It does not wait for an answer,
 // because the runner must watch the traffic meanwhile. The returned function blocks until the offer has ended with ctx.
-func (r *runner) offerWhileRunning(ctx context.Context, releases *release.Runner, channel string) (wait func()) {
+// rec may be nil.
+func (r *runner) offerWhileRunning(ctx context.Context, rec *record.Record) (wait func()) {
 	done := make(chan struct{})
 	var missing []given.Command
-	if rec, err := releases.Get(ctx, channel); err == nil && !rec.State.Over() { // the runner reports the error
+	if rec != nil && !rec.State.Over() {
 		missing = r.missingCommands(rec, rec.State.IsRollback())
 	}
 	offer := func() {

@@ -44,19 +44,24 @@ it needs --force, which discards the edit. It needs --force too if a released se
 another version or has left the channel since then, or if Nacos has lost the channel's rules.
 
 In a pipeline, name the release: the command then refuses to revert another one. For an older
-release, it prints the versions that lead back. With --if-faulty, it leaves every other stop to
-an operator, and exits 0.`,
+release, it prints the versions that lead back. With --if-faulty, it rolls back only after an
+abort by a gate, a failed deployment, or a runner that was interrupted before the new code was
+accepted. It leaves every other stop to an operator, and exits 0. It exits 10 if the drained
+colour does worse with the old code too, and gives that colour no traffic.`,
 		Example: `bluegreen rollback checkout --note "wrong totals"
 bluegreen rollback checkout --dry-run`,
 		Args: usage.RequireFirstArg("CHANNEL", 2),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return r.withReleaseRunner(cmd.Context(), func(s *store.Store, releases *release.Runner) error {
+				if isConditional {
+					releases = releases.Unasked()
+				}
 				return (&rollback{r, s, releases, args[0], append(args, "")[1], isDryRun, isConditional}).execute(cmd.Context())
 			})
 		},
 	}
 	cmd.Flags().BoolVar(&isDryRun, "dry-run", false, "show what the rollback would do, and change nothing")
-	cmd.Flags().BoolVar(&isConditional, "if-faulty", false, "roll back only if a gate has aborted the release, or a deployment has failed")
+	cmd.Flags().BoolVar(&isConditional, "if-faulty", false, "roll back only if a gate has aborted the release, a deployment has failed, or the runner has left unaccepted code")
 	r.addPlanFlags(cmd)
 	return r.bindCommand(cmd, session.RunReleaseFlags)
 }
@@ -85,7 +90,12 @@ func (r *rollback) execute(ctx context.Context) error {
 	switch {
 	case r.isConditional && isAnother:
 		return r.leaveUnchanged(r.release + " is not its last release")
-	case r.isConditional && (manual != nil || !rec.IsFaulty()):
+	case r.isConditional && manual == nil && rec.HasFailedTrial():
+		r.client.Out.Logf("%s: nothing was changed: a rollback would give users to processes that fail\n", r.channel)
+		return printRelease(r.client.Out, readBoard(ctx, r.store, rec), r.events.isVerbose)
+	case r.isConditional && manual == nil && rec.State.Over() && rec.HasOwnRollback():
+		return r.leaveUnchanged("release " + rec.Release() + " has rolled back by itself")
+	case r.isConditional && (manual != nil || !r.releases.IsFaulty(ctx, rec)):
 		return r.leaveUnchanged(fmt.Sprintf("no abort by a gate and no failed deployment needs a rollback; see \"bluegreen status %s\"", r.channel))
 	case isAnother:
 		return r.refuseOlderRelease(ctx)

@@ -32,6 +32,7 @@ type runner struct {
 	acceptsCommands bool
 	refusesAborted  bool   // see [input.Stage]
 	planFile        string // has commands that this host may execute
+	appliedFile     string // for the advice; "": unknown
 	configFiles     map[string]string
 	advise          func(record.Change) // set during runToEnd
 }
@@ -44,7 +45,7 @@ func newRunner(client *session.Client) *runner {
 // one line for each event.
 func (r *runner) bindCommand(cmd *cobra.Command, flags session.Flags) *cobra.Command {
 	cmd.Flags().BoolVarP(&r.events.isVerbose, "verbose", "v", false, "show each publish and each wait, not only the steps")
-	cmd.Flags().BoolVar(&r.shouldFailFast, "fail-fast", false, "exit 10 when the release is aborted or has failed, instead of waiting for an operator")
+	cmd.Flags().BoolVar(&r.shouldFailFast, "fail-fast", false, "exit 10 when the release stays aborted or has failed, instead of waiting for an operator")
 	runCommand := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		r.client.OnlyUrgentEvents = !r.events.isVerbose
@@ -58,7 +59,7 @@ func (r *runner) forStage(s *input.Stage) *runner {
 	r.events.lastSkippedRevision = 0 // each stage has its own revisions
 	return &runner{
 		client: r.client.ForStage(s.Nacos), events: r.events, shouldFailFast: r.shouldFailFast, acceptsCommands: r.acceptsCommands,
-		refusesAborted: s.RefusesAborted, configFiles: s.ConfigFiles,
+		refusesAborted: s.RefusesAborted, configFiles: s.ConfigFiles, appliedFile: r.appliedFile,
 	}
 }
 
@@ -70,7 +71,7 @@ func (r *runner) withReleaseRunner(ctx context.Context, f func(s *store.Store, r
 		return f(s, release.NewRunner(s, release.WithAuthor(r.client.Author), release.WithFailFast(r.shouldFailFast), release.WithLogger(printer.SentenceLogger(slog.LevelInfo, r.events.logNotice)),
 			release.WithMigration(handover.Migrate), release.WithHostChecks(), release.WithCommands(r.client.Commands), release.WithEventObserver(r.events.logEvent),
 			release.WithObserver(r.logChange), release.WithGateObserver(r.events.logGate), r.client.ConfigFilesOption(r.configFiles),
-			release.WithRejectedVersionsRefused(r.refusesAborted)))
+			release.WithRejectedVersionsRefused(r.refusesAborted), release.WithSuspensionAtEnd()))
 	})
 }
 
@@ -87,7 +88,7 @@ func (r *runner) logChange(c record.Change) {
 // acceptance, it prints the verdict on each service.
 func (r *runner) logAdvice(ctx context.Context, s *store.Store, releases *release.Runner, channel string, c record.Change) {
 	rec, err := releases.Get(ctx, channel)
-	if err != nil || rec.Revision != c.Revision {
+	if err != nil || rec.Revision != c.Revision { // a later change has the advice, or needs none
 		return
 	}
 	const keepsRunning = "this command keeps running; type the next one in another terminal\n"
@@ -119,7 +120,8 @@ func (r *runner) runToEnd(ctx context.Context, s *store.Store, releases *release
 	if r.client.OnPublish != "" {
 		following.Go(func() { session.RunHookOnChanges(followCtx, r.client.Out, s, channel) })
 	}
-	awaitOffer := r.offerWhileRunning(followCtx, releases, channel)
+	began, _ := releases.Get(ctx, channel) // the runner reports the error
+	awaitOffer := r.offerWhileRunning(followCtx, began)
 	rec, err := releases.Run(ctx, channel)
 	stopFollowing()
 	awaitOffer()
@@ -130,17 +132,24 @@ func (r *runner) runToEnd(ctx context.Context, s *store.Store, releases *release
 	} else if err != nil {
 		return err
 	}
-	return printRelease(r.client.Out, r.readResult(ctx, s, rec), r.events.isVerbose)
+	err = printRelease(r.client.Out, r.readResult(ctx, s, rec), r.events.isVerbose)
+	if rec.State.Over() && rec.HasOwnRollback() && began != nil && !began.State.Over() {
+		return exit.ErrorForOwnRollback(rec)
+	}
+	return err
 }
 
 // readResult returns the board of a release that has stopped, without a reason that the events have given.
 func (r *runner) readResult(ctx context.Context, s *store.Store, rec *record.Record) *status.Board {
 	b := readBoard(ctx, s, rec)
-	if b.Release.Revision != rec.Revision { // the exit code is that of the stop, whatever operators have done since
+	if b.Release.LastChange().Revision != rec.LastChange().Revision { // the exit code is that of the stop, whatever operators have done since
 		b = boardOfRecord(rec)
 	}
-	if r.events.hasSaid(b.Timeline.Reason) {
+	if r.events.hasSaid(b.Timeline.Reason) && !rec.State.Over() { // a rollback has many lines since its reason
 		b.Timeline.Reason = message.Message{}
+	}
+	if r.appliedFile != "" {
+		b.Timeline.NamePlanFile(r.appliedFile)
 	}
 	return b
 }

@@ -1,0 +1,118 @@
+package release
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/internal/control/fleet/counts"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/clock"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
+	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/control/verdict/baseline"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// This file keeps users off new code that nobody has accepted and nothing watches. Package record has the conditions.
+
+// WithSuspensionAtEnd makes the last runner take the share from unaccepted code when [Runner.Run] is cancelled, or returns
+// for [WithFailFast]. It is for a process that does not come back by itself.
+func WithSuspensionAtEnd() Option { return optionFunc(func(r *Runner) { r.suspendsAtEnd = true }) }
+
+// The time limits of a suspension.
+const (
+	// lastSuspensionTimeout applies after a signal. CI systems kill a cancelled job after 7 s or more.
+	lastSuspensionTimeout = 5 * time.Second
+	suspensionTimeout     = time.Minute
+	// publishReserve is the part of both that the opening of a drained colour leaves for the publish and its hook.
+	publishReserve = 2 * time.Second
+)
+
+// suspendIfStopped suspends a release that has just failed, if nobody is going to look at it. It reports whether it has
+// changed the release.
+func (s *session) suspendIfStopped(ctx context.Context, rec *record.Record) bool {
+	if rec.State.Status != record.Failed || s.runner.controller != nil || s.triedRevision == rec.Revision {
+		return false
+	}
+	s.triedRevision = rec.Revision
+	isLastRunner := func() bool { return s.runner.suspendsAtEnd && s.runner.failsFast && s.Lease.IsOnlyRunner(ctx) }
+	return (rec.HasUnansweredQuestion() || isLastRunner()) && s.suspend(ctx, rec, suspensionTimeout)
+}
+
+// suspendAtEnd suspends the release if no other runner is left. The heartbeat of this one must be gone, so that the last
+// of several runners that end together sees none.
+func (s *session) suspendAtEnd(ctx context.Context, last *record.Record) {
+	limit := suspensionTimeout
+	if ctx.Err() != nil {
+		ctx, limit = context.WithoutCancel(ctx), lastSuspensionTimeout
+	}
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	rec, err := s.Load(ctx, last.Channel, nil)
+	if err == nil && !isAnotherRelease(last, rec) && s.Lease.IsOnlyRunner(ctx) && s.suspend(ctx, rec, limit) {
+		s.enter(rec)
+	}
+}
+
+// suspend stores a suspension in rec and publishes it, if users would not fare worse for it. It completes one that is only
+// stored. It reports whether it has changed the release.
+func (s *session) suspend(ctx context.Context, rec *record.Record, limit time.Duration) (isChanged bool) {
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	ch, err := s.Rules(ctx, rec.Channel)
+	if err != nil || !rec.HasNewCodeWork(ch) {
+		return false
+	}
+	if !s.runner.mayLeaveNewCode(ctx, rec.WithMeasurementsOf(s.memory.Response)) {
+		return false
+	}
+	if isChanged = !rec.IsSuspended(); isChanged {
+		if err = s.Apply(ctx, rec, rec.Suspension()); err != nil {
+			isChanged = errors.Is(err, sdk.ErrConflict)
+		}
+	}
+	if err == nil {
+		err = s.publishSuspension(ctx, rec, ch)
+	}
+	if err != nil && !errors.Is(err, sdk.ErrConflict) {
+		s.Log.Warn("release: the new code may still have its share", "channel", rec.Channel, "error", err)
+		s.Notifier.FailedMove(rec, sdk.Both(1).With(rec.First(), 0), err)
+	}
+	return isChanged
+}
+
+// publishSuspension gives the old code all work. If that colour is drained already, callers get as much time to discover it
+// as ctx leaves.
+func (s *session) publishSuspension(ctx context.Context, rec *record.Record, ch *sdk.Channel) error {
+	fenced := s.Fenced(rec)
+	if old := rec.First().Other(); ch.StageOf(old) == sdk.Out {
+		deadline, _ := ctx.Deadline()
+		opening, cancel := context.WithDeadline(ctx, deadline.Add(-publishReserve))
+		defer cancel()
+		if _, err := fenced.OpenDeployed(opening, rec.Channel, old, store.Deployment{IsUnchanged: true}); err != nil && opening.Err() == nil {
+			return err
+		}
+	}
+	return fenced.Suspend(ctx, rec.Channel, rec.First())
+}
+
+// mayLeaveNewCode reads the processes for [record.Record.MayLeaveNewCode]. It returns false if it cannot.
+func (r *Runner) mayLeaveNewCode(ctx context.Context, rec *record.Record) bool {
+	st, err := r.client().Fenced(rec).Status(ctx, rec.Channel)
+	if err != nil {
+		return false
+	}
+	reports, _ := r.store.ChannelReports(ctx, st.Channel) // the readable ones show how users fare
+	now := clock.Now()
+	return rec.MayLeaveNewCode(st, baseline.Sum(st.Channel, counts.Read(rec.Channel, reports), now), now)
+}
+
+// IsFaulty reports whether a program may roll a release back: [record.Record.IsFaulty] is true, or its last runner has left it
+// before anybody has accepted the new code.
+func (r *Runner) IsFaulty(ctx context.Context, rec *record.Record) bool {
+	if rec.IsFaulty() {
+		return true
+	}
+	_, isUnattended := errors.AsType[*UnattendedError](r.Attended(ctx, rec))
+	return isUnattended && rec.State.Status != record.Failed && r.mayLeaveNewCode(ctx, rec)
+}
