@@ -64,10 +64,16 @@ func TestAbortedVersionNeedsAFlag(t *testing.T) {
 		if err := os.WriteFile("bad", nil, 0o600); err != nil {
 			t.Fatal(err)
 		}
-		d.expectExecution("apply --fail-fast"+setBoth("v2"), nil, exit.NeedsOperator, "is aborted")
+		d.expectExecution("apply --fail-fast"+setBoth("v2"), nil, exit.NeedsOperator, "is rolled back", "because gate smoke has failed",
+			"both colours serve again, with the old code", "next: to release a fix: bluegreen apply release.yaml --set order=VERSION --set payment=VERSION\n")
+		for _, command := range []string{"abort", "give-up", "rollback"} {
+			d.expectExit(command+" checkout", exit.OK, "is rolled back")
+		}
+		d.expectExit("rollback checkout --if-faulty", exit.OK, "has rolled back by itself")
+		d.expectExit("retry checkout", exit.Refused, "bluegreen apply FILE --set order=v2 --set payment=v2 --allow-aborted")
+		d.expectExit("status checkout", exit.ReleaseGivenUp, "is rolled back")
 		const refusal = "a gate has aborted order v2, payment v2 in release order-v2_payment-v2"
 		d.expectExit("apply --fail-fast --replace --release again"+setBoth("v2"), exit.Refused, refusal)
-		d.expectExecution("rollback checkout --by bob", nil, exit.OK, "rolled back")
 		if err := os.Remove("bad"); err != nil {
 			t.Fatal(err)
 		}
@@ -78,6 +84,7 @@ func TestAbortedVersionNeedsAFlag(t *testing.T) {
 		d.expectExecution("apply --allow-aborted"+setBoth("v2"), nil, exit.OK, "which was aborted")
 		d.expectExecution("apply"+setBoth("v3"), nil, exit.OK)
 		d.expectExit("apply --dry-run"+setBoth("v2"), exit.OK)
+		d.expectExecution("rollback checkout --by bob", nil, exit.OK, "rolled back")
 		d.expectExit("releases", exit.OK, "rolled back by bob")
 	})
 }

@@ -71,11 +71,18 @@ groups:
           runbook_url: https://github.com/bluegreen-go/bluegreen/blob/main/docs/troubleshooting.md#bluegreenjobsunreadable
       - alert: BluegreenReleaseAborted
         # With the label status, the change from aborting to aborted would be a second alert.
-        expr: max without (status) (bluegreen_release_status{status=~"aborting|aborted|failed"}) == 1
+        # A release can abort and roll back between two scrapes, so the alert lasts for 15 minutes after that.
+        expr: >-
+          max without (status) (
+            bluegreen_release_status{status=~"aborting|aborted|failed"}
+            or bluegreen_release_status{status="given-up"}
+              and ignoring (status, result) bluegreen_release_gates{result="failed"} > 0
+              and ignoring (status) time() - bluegreen_release_status_timestamp_seconds < 15 * 60
+          ) == 1
         labels: {severity: critical}
         annotations:
           summary: 'The release of channel {{ $labels.channel }} was aborted or has failed'
-          description: The release waits for an operator. bluegreen status shows the cause.
+          description: bluegreen status shows the cause, and whether the release has rolled back or waits for an operator.
           runbook_url: https://github.com/bluegreen-go/bluegreen/blob/main/docs/troubleshooting.md#bluegreenreleaseaborted
           emergency_url: https://github.com/bluegreen-go/bluegreen/blob/main/docs/emergency.md
       - alert: BluegreenReleaseUnattended

@@ -48,6 +48,21 @@ tests:
           - {labels: '{alertname="BluegreenReleaseAborted",channel="checkout"}', value: 1}
           - {labels: '{alertname="BluegreenProcessNotFollowing",channel="checkout",kind="blind"}', value: 1}
 
+  - name: a release aborts and rolls back between two scrapes
+    interval: 1m
+    input_series:
+      - {series: 'bluegreen_nacos_up', values: '1x30'}
+      - {series: 'bluegreen_release_status{channel="checkout",status="given-up"}', values: '0x9 1x20'}
+      - {series: 'bluegreen_release_gates{channel="checkout",result="failed"}', values: '0x9 1x20'}
+      - {series: 'bluegreen_release_status_timestamp_seconds{channel="checkout"}', values: '0x9 590x20'}
+      - {series: 'bluegreen_release_status{channel="byhand",status="given-up"}', values: '0x9 1x20'}
+      - {series: 'bluegreen_release_gates{channel="byhand",result="failed"}', values: '0x30'}
+      - {series: 'bluegreen_release_status_timestamp_seconds{channel="byhand"}', values: '0x9 590x20'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 9m}
+      - {expr: *firing, eval_time: 11m, exp_samples: [{labels: '{alertname="BluegreenReleaseAborted",channel="checkout"}', value: 1}]}
+      - {expr: *firing, eval_time: 26m}
+
   - name: the old colour dies
     interval: 1m
     input_series:

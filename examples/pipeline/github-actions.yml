@@ -24,13 +24,14 @@ jobs:
       # --set names the services that this repository builds; all others keep their versions.
       - name: preview
         run: bluegreen plan release.yaml --set "web=$VERSION,order=$VERSION" --release "$VERSION"
-      # exec lets the command get the signal when the job is cancelled. --replace takes over from a
-      # release that was cancelled, paused, aborted or has failed.
+      # After an abort by a gate, this step rolls back and fails. exec lets the command get the signal when the job is
+      # cancelled. --replace takes over from a release that was cancelled, paused, aborted or has failed.
       - name: release
         run: exec bluegreen apply release.yaml --set "web=$VERSION,order=$VERSION" --release "$VERSION" --fail-fast --wait 1h --replace
-      # This reverts aborted code and a failed deployment. Other stops, such as a long outage, need a person.
+      # This reverts a failed deployment, and a cancelled release whose code was not accepted yet. Other stops, such as a
+      # long outage, need a person.
       - name: restore
-        if: failure()
+        if: failure() || cancelled()
         run: exec bluegreen rollback checkout "$VERSION" --if-faulty --fail-fast
       - name: report
         if: always()

@@ -15,8 +15,8 @@ preview:
   script:
     - bluegreen plan release.yaml --set "web=$VERSION,order=$VERSION" --release "$VERSION"
 
-# exec lets the command get the signal when the job is cancelled. --replace takes over from a release
-# that was cancelled, paused, aborted or has failed.
+# After an abort by a gate, this job rolls back and fails. exec lets the command get the signal when the job is
+# cancelled. --replace takes over from a release that was cancelled, paused, aborted or has failed.
 release:
   stage: release
   resource_group: checkout
@@ -24,8 +24,12 @@ release:
   timeout: 4h
   script:
     - exec bluegreen apply release.yaml --set "web=$VERSION,order=$VERSION" --release "$VERSION" --fail-fast --wait 1h --replace
+  # A cancelled pipeline starts no further job. So this reverts a cancelled release whose code was not accepted yet.
+  variables: {RUNNER_AFTER_SCRIPT_TIMEOUT: 20m}
+  after_script:
+    - if [ "$CI_JOB_STATUS" = canceled ]; then exec bluegreen rollback checkout "$VERSION" --if-faulty --fail-fast; fi
 
-# This reverts aborted code and a failed deployment. Other stops, such as a long outage, need a person.
+# This reverts a failed deployment. Other stops, such as a long outage, need a person.
 restore:
   stage: restore
   when: on_failure

@@ -70,7 +70,7 @@ func (d *releaseDriver) prepareChannels(ctx context.Context) error {
 	return nil
 }
 
-// runPlan runs the release by its plan, and then ends the release of the second channel.
+// runPlan runs both releases by their plans, and then ends the release of the second channel.
 func (d *releaseDriver) runPlan(ctx context.Context, steps []step) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
@@ -82,14 +82,14 @@ func (d *releaseDriver) runPlan(ctx context.Context, steps []step) error {
 			}
 		}))
 	d.runner = r
-	if _, err := r.Begin(ctx, planFile); err != nil {
+	if err := d.runRelease(ctx, faultyPlan(), record.GivenUp); err != nil {
 		return err
 	}
-	switch rec, err := r.Run(ctx, shopChannel); {
-	case err != nil:
-		return errors.Join(err, context.Cause(ctx))
-	case rec.State.Status != record.Completed || d.stepIndex != len(steps):
-		return fmt.Errorf("the release is %s after %d of %d steps", rec.State.Status, d.stepIndex, len(steps))
+	if err := d.runRelease(ctx, fixPlan, record.Completed); err != nil {
+		return err
+	}
+	if d.stepIndex != len(steps) {
+		return fmt.Errorf("the releases have ended after %d of %d steps", d.stepIndex, len(steps))
 	}
 	if err := d.endSample(ctx, financeChannel); err != nil {
 		return err
@@ -97,6 +97,20 @@ func (d *releaseDriver) runPlan(ctx context.Context, steps []step) error {
 	d.collector.SetStickyCheck(financeChannel, false)
 	_, err := d.store.Finish(ctx, financeChannel)
 	return err
+}
+
+// runRelease runs one release, which must end with a status.
+func (d *releaseDriver) runRelease(ctx context.Context, planFile string, want record.Status) error {
+	if _, err := d.runner.Begin(ctx, planFile); err != nil {
+		return err
+	}
+	switch rec, err := d.runner.Run(ctx, shopChannel); {
+	case err != nil:
+		return errors.Join(err, context.Cause(ctx))
+	case rec.State.Status != want:
+		return fmt.Errorf("release %s is %s, and not %s", rec.Release(), rec.State.Status, want)
+	}
+	return nil
 }
 
 // currentStep returns the current step, or the last one after the end.
@@ -115,14 +129,14 @@ func (d *releaseDriver) handleChange(ctx context.Context, c record.Change) error
 		d.setFullLoad(false)
 		d.onVerdict(c.Why.String())
 		d.stepIndex++
-	case c.Input == record.Abort, c.Input == record.Retry, c.Input == record.Continue, c.Step == manualApprovalStep:
-		return nil // triggered by the demo itself, or not part of its script
+	case c.Input == record.Rollback, c.Input == record.Continue, c.Step == manualApprovalStep, d.currentStep().action == actionAwaitGate:
+		return nil // not a step of the script
 	case c.Input == record.Done:
 		if err := d.finishStep(ctx); err != nil {
 			return err
 		}
 	}
-	if d.stepIndex == len(d.steps) {
+	if c.Status == record.GivenUp || c.Status == record.Completed {
 		return nil
 	}
 	d.beginStep()
@@ -169,18 +183,11 @@ func (d *releaseDriver) finishStep(ctx context.Context) error {
 		}
 	}
 	d.stepIndex++
-	switch {
-	case s.action == actionAbort:
-		return d.submitInput(ctx, record.Retry, "retry with the hotfix version")
-	case s.needsOperator && d.currentStep().action != actionAwaitGate:
-		return d.submitInput(ctx, record.Continue, "")
+	if s.needsOperator {
+		_, err := d.runner.Submit(ctx, shopChannel, record.Continue, "")
+		return err
 	}
 	return nil
-}
-
-func (d *releaseDriver) submitInput(ctx context.Context, in record.Input, why string) error {
-	_, err := d.runner.Submit(ctx, shopChannel, in, why)
-	return err
 }
 
 // Deploy implements [steps.Deployer] with the processes of the demo.

@@ -3,6 +3,7 @@ package main
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/examples/shop/internal/tally"
@@ -39,35 +40,55 @@ type step struct {
 
 func newShare(blue, green int) sdk.PerColor[int] { return sdk.PerColor[int]{Blue: blue, Green: green} }
 
-// planFile is the plan of the release: drain blue, deploy new code there, test it with a small
+// faultyPlan returns the plan of the first release, which runs without an operator. Its holds are too short for a load test
+// or a trial, and its ramp is long enough for the health gate on a slow computer.
+func faultyPlan() string {
+	var versions []string
+	for _, service := range servicesInChannel(shopChannel) {
+		versions = append(versions, fmt.Sprintf("%s: %q", service, faultyVersion))
+	}
+	return `apiVersion: bluegreen/v1
+channel: shop
+release: demo-bug
+first: blue
+deploy: {command: the demo replaces the processes itself, timeout: 3m, versions: {` + strings.Join(versions, ", ") + `}}
+ramp:   {steps: [5, 6, 7, 8, 10, 12, 15, 20, 25, 30, 40, 50], hold: 14s}
+`
+}
+
+// fixPlan is the plan of the second release: drain blue, deploy new code there, test it with a small
 // share, shift traffic to blue, deploy on green, and share the traffic again. An operator ends each
 // step of the share.
-const planFile = `apiVersion: bluegreen/v1
+const fixPlan = `apiVersion: bluegreen/v1
 channel: shop
-release: demo
+release: demo-fix
 first: blue
 drain:  {steps: [20], manual: true}
 deploy: {command: the demo replaces the processes itself, timeout: 3m}
 ramp:   {steps: [5, 20, 50], manual: true}
 `
 
-// releaseSteps returns the steps of a release with a faulty first version. The fault appears while the
-// new code has a small share. The health gate aborts the release, which continues with the
-// deployment of the hotfix.
+// releaseSteps returns the steps of both releases. The fault of the first one appears while the new code has a small
+// share. The health gate aborts that release, and the runner rolls it back. The second release has the hotfix.
 func releaseSteps() ([]step, error) {
-	p, err := plan.Parse(planFile)
+	faulty, err := plan.Parse(faultyPlan())
 	if err != nil {
 		return nil, err
 	}
-	steps := p.Steps()
-	code := slices.IndexFunc(steps, func(s plan.Step) bool { return s.Phase == plan.Deploying })
+	fix, err := plan.Parse(fixPlan)
+	if err != nil {
+		return nil, err
+	}
+	steps := faulty.Steps()
 	gray := slices.IndexFunc(steps, func(s plan.Step) bool { return s.Phase == plan.Ramping && s.Kind == plan.Share })
-	all := toDemoSteps(steps[:gray+1], faultyVersion)
-	all = append(all,
-		step{title: "the health gate compares the versions", action: actionAwaitGate, version: faultyVersion},
-		step{title: "abort " + p.First.String(), action: actionAbort, color: p.First, share: shareWithoutColor(p.First), measuresShare: true},
-	)
-	return append(all, toDemoSteps(steps[code:], hotfixVersion)...), nil
+	first := slices.Concat(toDemoSteps(steps[:gray+1], faultyVersion), []step{
+		{title: "the health gate compares the versions", action: actionAwaitGate, version: faultyVersion},
+		{title: "abort " + faulty.First.String(), action: actionAbort, color: faulty.First, share: shareWithoutColor(faulty.First)},
+	}, toDemoSteps(faulty.Return(true), stableVersion))
+	for i := range first { // the second release measures the other shares
+		first[i].measuresShare = first[i].action == actionAbort
+	}
+	return append(first, toDemoSteps(fix.Steps(), hotfixVersion)...), nil
 }
 
 // toDemoSteps returns the actions of the demo for the steps of a plan.

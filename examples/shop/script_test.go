@@ -1,6 +1,7 @@
 package main
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/bluegreen-go/bluegreen/internal/control/store/transition"
@@ -76,12 +77,14 @@ func applyStep(ch *sdk.Channel, s step) (*sdk.Channel, error) {
 // TestExpectedResultsMatchScript checks that the expected results match the script.
 func TestExpectedResultsMatchScript(t *testing.T) {
 	e := expectedResults(mustReleaseSteps(t), normalProfile)
-	if e.Certificates != 3 || e.Aborts != 1 || e.FaultyVersion != faultyVersion {
-		t.Errorf("expect %+v, want 3 certificates and 1 abort", e)
+	if e.Certificates != 4 || e.Aborts != 1 || e.FaultyVersion != faultyVersion {
+		t.Errorf("expect %+v, want 4 certificates and 1 abort", e)
 	}
 	shares := 1 // that of the second channel
-	for _, s := range mustReleaseSteps(t) {
-		if s.share != (sdk.PerColor[int]{}) {
+	steps := mustReleaseSteps(t)
+	for i, s := range steps {
+		isOfFix := slices.ContainsFunc(steps[:i], func(earlier step) bool { return earlier.action == actionFinish })
+		if (isOfFix || s.action == actionAbort) && s.share != (sdk.PerColor[int]{}) {
 			shares++
 		}
 	}

@@ -22,8 +22,8 @@ const (
 	registryGroup = "SHOP_" + runID
 	// channelName is the channel of the release.
 	channelName = "shop"
-	// expectedCertificates is the number of drains in the release: blue twice, green once.
-	expectedCertificates = 3
+	// expectedCertificates is the number of drains in the demo: blue three times, green once.
+	expectedCertificates = 4
 	// startTimeout and releaseTimeout are the time limits of the run.
 	startTimeout   = 2 * eventually.Limit
 	releaseTimeout = 10 * time.Minute

@@ -11,7 +11,7 @@ import (
 // no variable. The panel lets an operator begin a plan that has only these. Each entry is a single
 // field, so that a new one in the same struct needs a decision.
 var fieldsWithoutSideEffects = strings.Fields(`
-	apiVersion channel release note first add remove replicas optionalReferences jitter traceURL idle
+	apiVersion channel release note first add remove replicas optionalReferences jitter traceURL idle keepAborted
 	drain.steps drain.hold drain.manual ramp.steps ramp.hold ramp.manual
 	balance.steps balance.hold balance.manual verify.manual verify.hold
 	deploy.manual deploy.services deploy.timeout deploy.version deploy.versions deploy.warm deploy.batches.sizes deploy.batches.alive

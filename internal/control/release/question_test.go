@@ -32,7 +32,7 @@ func TestUnansweredQuestionFailsTheStep(t *testing.T) {
 		if got := w.formatPublishedStates(); got != published || rec.State.IsAsking || rec.IsFaulty() {
 			t.Errorf("got %+v with the rules %s, want no question, no blame and the rules %s", rec.State, got, published)
 		}
-		wantText(t, rec.State.Why, `within 1m0s \(waits.answer\); blue keeps 100% .* new code, and green keeps 0% .*check the processes of green`)
+		wantText(t, rec.State.Why, `within 1m0s \(waits.answer\); blue had 100% .* new code, and green had 0% .*check the processes of green`)
 		wantText(t, timeline.Of(rec, timeline.Input{}).Next.Text("checkout"), `^bluegreen retry .* the processes of green`)
 		chat.wantCounts(t, map[string]int{`"why":"no operator has answered`: 1})
 		w.submitAndRun(record.Retry, record.Completed)
@@ -44,7 +44,7 @@ func TestRetryRepeatsAnUnansweredQuestion(t *testing.T) {
 		w.startShopTraffic(func(string, *rand.Rand) bool { return false })
 		text := healthPlan + "ramp: {steps: [50], hold: 10s}\n" + answerLimit + unmetRequirement
 		rec, _ := runUntilStatus(t, w, text, record.Failed)
-		wantText(t, rec.State.Why, `^no operator has answered .* green keeps 0% of the requests with the old code; .*settle`)
+		wantText(t, rec.State.Why, `^no operator has answered .* green had 0% of the requests with the old code; .*settle`)
 		wantText(t, timeline.Of(rec, timeline.Input{}).Next.Text("checkout"), `^bluegreen rollback .* use retry`)
 		wantText(t, w.submitAndRun(record.Retry, record.Waiting).State.Why, `needs a decision: .*settle`)
 		w.submitAndRun(record.Continue, record.Completed)

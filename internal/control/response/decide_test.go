@@ -193,6 +193,20 @@ func TestWitness(t *testing.T) {
 	}.check(t)
 }
 
+// The plan of a return has the colours swapped, so green is the returning colour here.
+func TestReturnAsksNothing(t *testing.T) {
+	doubt := found(finding.Suspect, green, stats.Suspicious)
+	sparing := during(InSparing{Move: move(50, 100), Color: green, Reason: message.Text("why")})
+	rules{
+		"it does worse":         {at(Return, 90, found(finding.Worse, green, stats.Certain)), "store spare.*blue gets 100%"},
+		"it differs":            {at(Return, 90, doubt, found(finding.Different, green, stats.Certain)), "store spare.*blue gets 100%"},
+		"a suspicion waits":     {at(Return, 90, doubt), "stay"},
+		"a suspicion lasts":     {at(Return, 90, doubt, held(2*maxSuspicion)), "store spare.*blue gets 100%"},
+		"it is drained again":   {at(Return, 100, sparing), "fail stop: why"},
+		"an outage never stops": {at(Return, 50, while(After), fails(blue, time.Hour), fails(green, time.Hour), told), "proceed"},
+	}.check(t)
+}
+
 func TestSparingAndCompletion(t *testing.T) {
 	sparing := during(InSparing{Move: move(50, 0), Color: blue})
 	alone := found(finding.WorseAtShare, blue, stats.Certain)

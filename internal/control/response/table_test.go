@@ -11,7 +11,7 @@ import (
 func TestModesPageShowsTheTable(t *testing.T) {
 	words := []string{"", "wait", "tell", "ask", "fall back", "compare", "equal load", "outside", "witness", "spare", "abort", "avoid"}
 	var want []string
-	for phase := FirstDrain; phase <= LastWatch; phase++ {
+	for phase := FirstDrain; phase <= Return; phase++ {
 		var cells []string
 		for f := Overloaded; f <= BystanderSuffers; f++ {
 			cells = append(cells, words[Table[phase][f]])

@@ -51,7 +51,7 @@ func exploreStates(t *testing.T) exploredStates {
 		t.Fatal(err)
 	}
 	m, conditions := New(p), allConditions(t)
-	all := append([]Input{Done, Fail, Elapsed, GateBad, Ask, AbortTooLate, Witness, Dismiss, Abandon}, OperatorInputs...)
+	all := append([]Input{Done, Fail, Elapsed, GateBad, Ask, AbortTooLate, Witness, Dismiss, Suspend, Abandon}, OperatorInputs...)
 	x := exploredStates{edges: map[edge][]Input{}, legalInputs: map[plan.Phase][]Input{}}
 	seen := map[State]bool{}
 	for queue := []State{m.Begin()}; len(queue) > 0; queue = queue[1:] {

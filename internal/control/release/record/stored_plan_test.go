@@ -11,6 +11,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/bluegreen-go/bluegreen/internal/control/plan"
+	"github.com/bluegreen-go/bluegreen/internal/control/response/ramp"
 )
 
 const shortestPlan = "apiVersion: bluegreen/v1\nchannel: shop\nrelease: r1   # the user's comment\n\nidle: true\ndeploy: {command: x, versions: {order: 1.10}}\n"
@@ -78,17 +79,20 @@ plan: "{apiVersion: bluegreen/v1, channel: shop, release: r1, first: blue, deplo
 	}
 }
 
-func TestOnlyAnOrdinaryReleaseNeedsTrials(t *testing.T) {
+func TestServicesNeedingTrial(t *testing.T) {
 	for name, tt := range map[string]struct {
 		fields string
 		edit   func(*Record)
 		want   []string
 	}{
-		"new versions":         {"", func(*Record) {}, []string{"order"}},
-		"an idle environment":  {"idle: true\n", func(*Record) {}, nil},
-		"a manual acceptance":  {"verify: {manual: true}\n", func(*Record) {}, nil},
-		"a revert":             {"", func(r *Record) { r.Facts.IsRevert = true }, nil},
-		"a replacement":        {"", func(r *Record) { r.Replaces = &Replaced{} }, nil},
+		"new versions":        {"", func(*Record) {}, []string{"order"}},
+		"an idle environment": {"idle: true\n", func(*Record) {}, nil},
+		"a manual acceptance": {"verify: {manual: true}\n", func(*Record) {}, nil},
+		"a revert":            {"", func(r *Record) { r.Facts.IsRevert = true }, nil},
+		"a replacement":       {"", func(r *Record) { r.Replaces = &Replaced{} }, []string{"order"}},
+		"a healthy version of a replaced release": {"", func(r *Record) {
+			r.Facts.Inherited.Evidence = map[string]ramp.Evidence{"order": {Requests: 900, IsHealthy: true}}
+		}, nil},
 		"the fix of an outage": {"", func(r *Record) { r.Facts.Down = map[string]string{"order": "1"} }, nil},
 	} {
 		rec, _ := renderBegun(t, planHead+"deploy: {command: x, versions: {order: 2, stock: 1}}\n"+tt.fields, "")

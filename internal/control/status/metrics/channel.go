@@ -152,7 +152,11 @@ func (b *metricList) addColorMetrics(ch *sdk.Channel, reports []sdk.Report) {
 func (b *metricList) addReleaseMetrics(r *record.Record) {
 	step, steps := r.Step(), r.Machine().Steps(r.State)
 	b.add(releaseInfo, 1, r.Channel, r.Release(), string(step.Phase), step.String())
-	b.addEnum(releaseStatus, string(r.State.Status), releaseStatuses, r.Channel)
+	state := r.State.Status
+	if state == record.Running && r.IsInOwnRollback() { // the abort alone is too short for a scrape
+		state = record.Aborting
+	}
+	b.addEnum(releaseStatus, string(state), releaseStatuses, r.Channel)
 	b.add(releaseStatusTimestamp, unixSeconds(r.Since), r.Channel)
 	b.add(releaseCurrentStep, float64(min(r.State.At+1, len(steps))), r.Channel)
 	b.add(releaseStepCount, float64(len(steps)), r.Channel)

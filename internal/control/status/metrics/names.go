@@ -59,7 +59,7 @@ var (
 	certificateForced  = defineGauge("certificate_forced", "Whether --force skipped a check before the colour was certified as drained.", "channel", "color")
 
 	releaseInfo            = defineGauge("release_info", "1 for the channel's last release.", "channel", "release", "phase", "step")
-	releaseStatus          = defineGauge("release_status", "1 for the current status of the channel's last release.", "channel", "status")
+	releaseStatus          = defineGauge("release_status", "1 for the current status of the channel's last release. It stays aborting while the release rolls back by itself.", "channel", "status")
 	releaseStatusTimestamp = defineGauge("release_status_timestamp_seconds", "When the last release entered its current status.", "channel")
 	releaseUnattended      = defineGauge("release_unattended", "Whether the last release is not over and no process runs it.", "channel")
 	releaseCurrentStep     = defineGauge("release_step", "Current step of the last release, counted from 1.", "channel")
