@@ -16,7 +16,7 @@ var ansiEscapePattern = regexp.MustCompile("\x1b\\[[0-9;]*m")
 // lines.
 func TestFrameShowsKeyFiguresAtConstantHeight(t *testing.T) {
 	b := frame{
-		subtitle: "here", elapsed: 75 * time.Second, steps: mustReleaseSteps(t), currentStep: 3,
+		subtitle: "here", elapsed: 75 * time.Second, steps: mustReleaseSteps(t), currentStep: 14,
 		stats: tally.Stats{
 			Requests: 1234, FailedRequests: 1, CallsOnDrainedColor: 2, Crossings: tally.Crossings{Unexpected: 3},
 			RecentBlueFraction: map[string]float64{shopChannel: 0.25},
@@ -32,7 +32,7 @@ func TestFrameShowsKeyFiguresAtConstantHeight(t *testing.T) {
 	lines := b.render()
 	text := ansiEscapePattern.ReplaceAllString(strings.Join(lines, "\n"), "")
 	for _, want := range []string{
-		"1:15", "here", "▶  3/20  draining: close blue", "✓  2/20", "20:80", "25.0 %", "21.0 % of 777 requests",
+		"1:15", "here", "▶ 14/26  draining: close blue", "✓ 13/26", "20:80", "25.0 %", "21.0 % of 777 requests",
 		strings.Repeat("█", barWidth), "2.0 drained", "2.0 start", "1.0    55", "1234 requests", "failed 1",
 		"cross-colour 3", "calls to drained colour 2", "corrected 9", "blue 0, green 8",
 	} {

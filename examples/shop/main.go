@@ -1,6 +1,6 @@
 // Command shop runs a complete blue-green release of a small shop on one computer. The shop has
 // about 24 processes that call each other with dubbo-go under constant load. The demo shows the
-// release live and ends with a verdict.
+// release live and ends with a verdict. A first attempt has a bug, and rolls back by itself.
 //
 //	go run ./examples/shop
 //

@@ -107,6 +107,9 @@ func toDemoSteps(steps []plan.Step, version string) (all []step) {
 			}
 		case plan.DeployTo:
 			next.action, next.title = actionDeploy, fmt.Sprintf("%s: %s on %s", s.Phase, version, s.Color)
+			if s.Phase == plan.Restoring {
+				next.title = fmt.Sprintf("the runner rolls back: %s on %s", version, s.Color)
+			}
 		case plan.Open:
 			next.action = actionOpen
 		case plan.Promote:

@@ -14,12 +14,13 @@ import (
 )
 
 // plan has short waits, so a release has no baseline and no load test. Its health gate ignores the latency,
-// because the machine can be busy.
+// because the machine can be busy. Aborted processes stay, so that the broker asks them about their open transactions.
 const plan = `apiVersion: bluegreen/v1
 channel: shop
 release: %[1]s
 first: blue
 deploy: {command: sh deploy.sh, versions: {order: %[1]s, stock: %[1]s}}
+keepAborted: true
 ramp: {steps: [%[2]s], hold: 10s}
 messages: {ramp: true, migrate: true}
 jobs: {ramp: true}

@@ -154,17 +154,18 @@ func (l *releaseLog) abortPeriods() (spans []timeRange) {
 	return spans
 }
 
-// activePeriod returns the period in which requests stay on one colour.
-func (l *releaseLog) activePeriod() (s timeRange) {
+// activePeriods returns the periods in which requests stay on one colour: one for each release.
+func (l *releaseLog) activePeriods() (spans []timeRange) {
+	var begin time.Time
 	for _, ch := range l.sortedRevisions() {
 		switch {
-		case ch.IsActive() && s.begin.IsZero():
-			s.begin = ch.Publish.At
-		case !ch.IsActive():
-			s.end = ch.Publish.At
+		case ch.IsActive() && begin.IsZero():
+			begin = ch.Publish.At
+		case !ch.IsActive() && !begin.IsZero():
+			spans, begin = append(spans, timeRange{begin, ch.Publish.At}), time.Time{}
 		}
 	}
-	return s
+	return spans
 }
 
 // callNode is one process in the tree of calls in a reply.
@@ -191,12 +192,12 @@ func (n *callNode) collectColors(seen map[sdk.Color]bool) {
 // be no drain between the first and the last occurrence of a reply.
 func (l *releaseLog) checkJavaCalls(t *testing.T, loaded time.Time, load javacaller.Tally) {
 	t.Helper()
-	drains, active, aborts := l.drainedPeriods(), l.activePeriod(), l.abortPeriods()
+	drains, active, aborts := l.drainedPeriods(), l.activePeriods(), l.abortPeriods()
 	if n := len(drains[sdk.Blue]) + len(drains[sdk.Green]); n != expectedCertificates || len(aborts) != 1 {
 		t.Errorf("drained: %v, aborted: %v, want %d drains and 1 abort", drains, aborts, expectedCertificates)
 	}
-	if loaded.After(active.begin.Add(time.Second)) {
-		t.Errorf("the load began %v after the release, want before it", loaded.Sub(active.begin))
+	if len(active) != 2 || loaded.After(active[0].begin.Add(time.Second)) {
+		t.Errorf("got the releases %v and a load from %s, want two releases under load", active, formatTime(loaded))
 	}
 	if load.Failed() > load.GivenUp() || load.Total() < minCalls {
 		t.Errorf("%d of %d Java calls failed, want none of at least %d: %v", load.Failed(), load.Total(), minCalls, load.Errors)
@@ -222,7 +223,9 @@ func (l *releaseLog) checkJavaCalls(t *testing.T, loaded time.Time, load javacal
 		switch {
 		case slices.ContainsFunc(aborts, func(s timeRange) bool { return s.overlaps(c.First, c.Last) }):
 			inAbort += c.N
-		case c.First.After(active.begin.Add(activationGracePeriod)) && c.Last.Before(active.end.Add(-maxPublishReportDelay)):
+		case slices.ContainsFunc(active, func(s timeRange) bool {
+			return c.First.After(s.begin.Add(activationGracePeriod)) && c.Last.Before(s.end.Add(-maxPublishReportDelay))
+		}):
 			crossed += c.N
 			t.Errorf("%d Java calls at %s were served by both colours: %s", c.N, formatTime(c.First), text)
 		}
