@@ -85,7 +85,7 @@ func TestCommandFailsIfProxyCannotBeChecked(t *testing.T) {
 		d.mustRun("channel create checkout --services order,payment")
 		d.mustRun("activate checkout --on-publish " + hook)
 		out := &triggerWriter{text: "checkout  revision", onMatch: func() { d.backend.SetError(errors.New("no route")) }}
-		code := cli.Run(t.Context(), cli.Environment{Out: out, Err: out, Connect: d.connect}, strings.Fields("zero checkout blue"))
+		code := cli.Run(t.Context(), cli.Environment{Out: out, Err: out, Connect: d.connect}, strings.Fields("share checkout 1:3"))
 		if code != exit.ProxyOutdated || !strings.Contains(out.String(), "cannot check whether a proxy follows: channel checkout: no route") {
 			t.Errorf("got exit %d, want %d and the error of Nacos:\n%s", code, exit.ProxyOutdated, out.String())
 		}

@@ -158,6 +158,7 @@ func (w *previewWatcher) Write(b []byte) (int, error) {
 }
 
 func (w *previewWatcher) Agents(ctx context.Context) ([]sdk.Report, error) {
+	<-time.After(time.Microsecond) // the output is queued
 	if w.hasPreview.Load() {
 		w.afterPreview()
 	}

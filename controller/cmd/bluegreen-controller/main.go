@@ -31,17 +31,27 @@ import (
 	"github.com/bluegreen-go/bluegreen/controller/internal/tenant"
 	"github.com/bluegreen-go/bluegreen/controller/internal/v1alpha1"
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/system/outqueue"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 )
 
 func main() {
-	log := slog.New(slog.NewTextHandler(os.Stderr, nil))
+	stderr := outqueue.New(os.Stderr) // a blocked log must not stop the gates
+	outqueue.SurviveBrokenPipe()
+	log := slog.New(slog.NewTextHandler(stderr, nil))
 	ctrllog.SetLogger(logr.FromSlogHandler(log.Handler()))
 	klog.SetSlogLogger(log)
 	s := addFlags(flag.CommandLine)
 	flag.Parse()
-	if err := run(signals.SetupSignalHandler(), s, log); err != nil {
-		fmt.Fprintln(os.Stderr, "bluegreen-controller:", err)
+	ctx := signals.SetupSignalHandler()
+	err := run(ctx, s, log)
+	if err != nil {
+		fmt.Fprintln(stderr, "bluegreen-controller:", err)
+	}
+	ctx, cancel := outqueue.FlushContext(ctx)
+	stderr.Flush(ctx)
+	cancel()
+	if err != nil {
 		os.Exit(1)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"log"
 	"os"
 	"os/signal"
 	"syscall"
@@ -15,6 +16,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/fleet"
 	"github.com/bluegreen-go/bluegreen/internal/control/plan/given"
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/system/outqueue"
 )
 
 // Environment contains what a run needs from its process.
@@ -30,6 +32,8 @@ type Environment struct {
 	Commands *given.Set
 	// Connect replaces the connection to Nacos, for tests.
 	Connect connect.Opener
+	// OnQueue is called with the replacement of Err when a command begins to queue its output. It may be nil.
+	OnQueue func(stderr io.Writer)
 }
 
 // Main runs the command line of the process until it ends or is interrupted. It returns the exit code.
@@ -43,6 +47,10 @@ func Main() int {
 	env := Environment{Out: os.Stdout, Err: os.Stderr, TerminalSize: printer.DetectTerminal(os.Stdout)}
 	if printer.IsForegroundTerminal(os.Stdin) && printer.IsForegroundTerminal(os.Stderr) {
 		env.Terminal = os.Stdin
+	}
+	env.OnQueue = func(stderr io.Writer) {
+		outqueue.SurviveBrokenPipe()
+		log.SetOutput(stderr) // also that of the default logger of slog
 	}
 	return Run(ctx, env, os.Args[1:])
 }
@@ -62,6 +70,7 @@ func Run(ctx context.Context, env Environment, args []string) int {
 	if err != nil {
 		printError(out, err)
 	}
+	out.Flush(ctx)
 	return exit.Code(err)
 }
 

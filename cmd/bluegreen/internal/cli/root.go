@@ -2,6 +2,7 @@ package cli
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -53,6 +54,10 @@ var firstCommands = []string{
 // extraCommands are listed as extras, which no release needs, although their packages belong to other sections.
 var extraCommands = []string{"check-traces"}
 
+// queuingCommands run a release or take users off bad code, so their output must not stop them. The other commands
+// wait for their reader, and end with it.
+var queuingCommands = []string{"apply", "config apply", "run", "rollback", "abort", "zero", "panel", "dev"}
+
 const rootDescription = `bluegreen controls blue-green releases of microservices. It publishes traffic
 rules in Nacos, one safe step at a time, and waits until all processes follow.
 
@@ -76,7 +81,15 @@ func newRoot(out *printer.Printer, env Environment) *cobra.Command {
 			}
 			return cmd.Help()
 		},
-		PersistentPreRunE: func(*cobra.Command, []string) error { return usage.CheckOneOf("-o", out.Format, printer.Formats) },
+		PersistentPreRunE: func(cmd *cobra.Command, _ []string) error {
+			if slices.Contains(queuingCommands, strings.TrimPrefix(cmd.CommandPath(), "bluegreen ")) {
+				out.StartQueue()
+				if env.OnQueue != nil {
+					env.OnQueue(out.Stderr)
+				}
+			}
+			return usage.CheckOneOf("-o", out.Format, printer.Formats)
+		},
 	}
 	root.Flags().BoolVar(&showVersion, "version", false, "print the version")
 	root.SetOut(out.Stdout)

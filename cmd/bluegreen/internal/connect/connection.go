@@ -5,8 +5,8 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"log"
 	"log/slog"
-	"os"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -94,8 +94,9 @@ func AddJobGroupFlag(cmd *cobra.Command, group *string) *cobra.Command {
 	return cmd
 }
 
+// newErrorLogger writes to the output of package log, which a command that runs a release passes through its queue.
 func newErrorLogger() *slog.Logger {
-	return printer.SentenceLogger(slog.LevelError, func(_ time.Time, text string) { fmt.Fprintln(os.Stderr, text) })
+	return printer.SentenceLogger(slog.LevelError, func(_ time.Time, text string) { fmt.Fprintln(log.Writer(), text) })
 }
 
 // CheckWritable returns an error if a backend or a job coordinator can tell that Nacos answers but cannot write.

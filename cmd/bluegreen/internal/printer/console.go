@@ -8,6 +8,8 @@ import (
 	"sync"
 
 	"golang.org/x/term"
+
+	"github.com/bluegreen-go/bluegreen/internal/system/outqueue"
 )
 
 // Escape sequences that erase the rest of a line, and of the screen.
@@ -19,17 +21,18 @@ const (
 // console writes the lines of several goroutines to the standard output and the standard error. On
 // a terminal, it keeps a block with the status below them.
 type console struct {
-	mu           sync.Mutex
-	terminal     io.Writer
-	terminalSize func() (columns, rows int)
-	status       string
-	drawnLines   int // of the status that is on the screen
+	mu                       sync.Mutex
+	stdout, stderr           io.Writer
+	stdoutQueue, stderrQueue *outqueue.Writer // nil before [Printer.StartQueue]
+	terminalSize             func() (columns, rows int)
+	status                   string
+	drawnLines               int // of the status that is on the screen
 }
 
 // consoleStream is one of the two streams of outputs.
 type consoleStream struct {
 	*console
-	out io.Writer
+	out *io.Writer // a field of the console
 }
 
 // Write implements [io.Writer].
@@ -37,7 +40,7 @@ func (s consoleStream) Write(b []byte) (int, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.drawStatus("")
-	n, err := s.out.Write(b)
+	n, err := (*s.out).Write(b)
 	if strings.HasSuffix(string(b), "\n") {
 		s.drawStatus(s.status)
 	}
@@ -54,6 +57,9 @@ func (c *console) showStatus(text string) {
 
 // drawStatus writes the text in place of the status, cut to the size of the terminal. The cursor stays in its last line.
 func (c *console) drawStatus(text string) {
+	if c.stdoutQueue != nil && c.stdoutQueue.IsBehind() { // outdated blocks would fill the queue
+		text = ""
+	}
 	if text == "" && c.drawnLines == 0 {
 		return
 	}
@@ -61,13 +67,13 @@ func (c *console) drawStatus(text string) {
 	back := "\r" + strings.Repeat(lineUp, max(0, c.drawnLines-1))
 	if text == "" {
 		c.drawnLines = 0
-		fmt.Fprint(c.terminal, back+ClearToScreenEnd)
+		fmt.Fprint(c.stdout, back+ClearToScreenEnd)
 		return
 	}
 	columns, rows := c.terminalSize()
 	block := FitToTerminal(text, columns-1, rows)
 	c.drawnLines = strings.Count(block, "\n")
-	fmt.Fprint(c.terminal, back+wrapOff+strings.TrimSuffix(block, "\n")+wrapOn+ClearToScreenEnd)
+	fmt.Fprint(c.stdout, back+wrapOff+strings.TrimSuffix(block, "\n")+wrapOn+ClearToScreenEnd)
 }
 
 // FitToTerminal cuts a text to the size of a terminal; 0 means unlimited.

@@ -40,8 +40,8 @@ type Printer struct {
 
 // New returns a printer of text. terminalSize may be nil.
 func New(stdout, stderr io.Writer, terminalSize func() (columns, rows int)) *Printer {
-	c := &console{terminal: stdout, terminalSize: terminalSize}
-	return &Printer{Stdout: consoleStream{c, stdout}, Stderr: consoleStream{c, stderr}, Format: Text, TerminalSize: terminalSize, console: c}
+	c := &console{stdout: stdout, stderr: stderr, terminalSize: terminalSize}
+	return &Printer{Stdout: consoleStream{c, &c.stdout}, Stderr: consoleStream{c, &c.stderr}, Format: Text, TerminalSize: terminalSize, console: c}
 }
 
 // Printf writes a part of the result, with local times.
