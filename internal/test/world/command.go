@@ -31,7 +31,7 @@ func (w *world) startCommand(args ...string) *command {
 		defer c.exit()
 		out := output{c.name + c.link.path, c.link}
 		terminal := &terminal{}
-		terminal.Store(&out)
+		terminal.Store(&commandOutput{out, c})
 		defer terminal.Store(nil)
 		code := w.runCommand(c.ctx, terminal, append(args, "--nacos", c.link.address()))
 		fmt.Fprintln(out, "exit code", code)

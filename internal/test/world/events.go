@@ -72,6 +72,9 @@ func eventKinds() map[string]eventKind {
 		"undo":   {happen: (*world).undo},
 		"spoil":  {happen: func(w *world, e Event) { w.spoiled.Store(e.Target) }},
 
+		"block-output": {isOrderly: true, happen: func(w *world, e Event) { w.disturbOutput(&w.outputFaults.blocks, e) }},
+		"break-output": {isOrderly: true, happen: func(w *world, e Event) { w.disturbOutput(&w.outputFaults.breaks, e) }},
+
 		"fail-deploy": {weight: 2, happen: func(w *world, _ Event) { w.deployer.mustFail.Store(true) }},
 		"kill-runner": {weight: 3, happen: (*world).killRunners},
 		"cut-runner":  {weight: 1, happen: (*world).cutRunners},

@@ -52,9 +52,22 @@ func (w *world) onOutput(text []byte) {
 	}
 }
 
+// commandOutput is an output that events can block or break.
+type commandOutput struct {
+	output
+	command *command
+}
+
+func (o commandOutput) Write(text []byte) (int, error) {
+	if err := o.link.server.world.awaitOutput(o.command); err != nil {
+		return 0, err
+	}
+	return o.output.Write(text)
+}
+
 // terminal is the output of a command until it exits. cobra keeps the flags of all commands in a global map,
 // and they would keep each world in memory.
-type terminal struct{ atomic.Pointer[output] }
+type terminal struct{ atomic.Pointer[commandOutput] }
 
 func (t *terminal) Write(text []byte) (int, error) {
 	if out := t.Load(); out != nil {

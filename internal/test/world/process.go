@@ -82,7 +82,7 @@ func (p *process) main() (err error) {
 	h := p.host
 	log := slog.New(slog.NewTextHandler(output{h.name, p.link}, &slog.HandlerOptions{Level: slog.LevelWarn}))
 	p.App, err = bluegreen.Start(h.service,
-		bluegreen.WithIdentity(sdk.Identity{Service: h.service, Color: h.color, Version: p.world.label(h.service, p.version), Host: h.name, PID: 1, Boot: p.boot, Start: h.now()}),
+		bluegreen.WithIdentity(sdk.Identity{Service: h.service, Color: h.color, Version: p.world.label(h.service, p.version), Host: h.name, PID: 1, Boot: p.boot, Start: time.Now().Add(p.world.reportClockError(h))}),
 		bluegreen.WithNacos(nacos.Config{Address: p.link.address(), CacheDir: p.world.dir, Logger: log}),
 		bluegreen.WithClient(sdk.WithLogger(log), sdk.WithLastGoodFile(filepath.Join(p.world.dir, h.name, "rules.yaml"))))
 	if err != nil {
@@ -90,7 +90,7 @@ func (p *process) main() (err error) {
 		return err
 	}
 	defer func() { _ = p.Stop() }() // after a failed start
-	p.Client().Process().Outcomes.ClockError.Store(h.clockOffset.Load())
+	p.Client().Process().Outcomes.ClockError.Store(int64(p.world.reportClockError(h)))
 	for _, work := range p.world.workloads {
 		if err := work.start(p); err != nil {
 			return err

@@ -46,6 +46,9 @@ type Story struct {
 	// Gate adds a job behind a job.Gate, and says where its gate is: before-lock, behind-lock or no-lock; "": none.
 	Gate string
 
+	// RunnerClock is how far the clock of all commands is ahead of the clocks in the reports.
+	RunnerClock time.Duration
+
 	// Patience is the time after which clients give up; 0: they wait for each answer.
 	Patience time.Duration
 	// Impatient is the percent of the clients that leave at once.
@@ -115,7 +118,7 @@ func (s *Story) settings() []setting {
 		newSetting("ramp", &s.Ramp, word), newSetting("deploy", &s.Deploy, word), newSetting("differs", &s.Differs, word),
 		newSetting("gate", &s.Gate, word), newSetting("train", &s.Train, strconv.Atoi),
 		newSetting("patience", &s.Patience, time.ParseDuration), newSetting("impatient", &s.Impatient, number),
-		newSetting("hedge", &s.Hedge, time.ParseDuration),
+		newSetting("hedge", &s.Hedge, time.ParseDuration), newSetting("runner-clock", &s.RunnerClock, time.ParseDuration),
 		newSetting("no-witness", &s.ForbidsWitness, strconv.ParseBool),
 		newSetting("undeclared", &s.DeclaresNothing, strconv.ParseBool),
 		newSetting("rule", &s.Rule, word), newSetting("unanswered", &s.IgnoresQuestions, time.ParseDuration),

@@ -104,6 +104,7 @@ type world struct {
 	broker    *broker // nil without the workload messages
 	feed      *feed   // nil without [Story.Feed]
 
+	outputFaults  outputFaults
 	calls         sync.Map     // *call, by ID
 	guardBlockers atomic.Int64 // events during which the guard does not start
 	callCount     atomic.Int64
