@@ -194,10 +194,7 @@ func newInstance(record string, h model.Instance) status.Instance {
 
 // Open connects to the registry. The caller must call end to close the connection.
 func (r *Registry) Open() (client *naming.Client, end func(), err error) {
-	dir, err := os.MkdirTemp("", "bluegreen-cli-")
-	if err != nil {
-		return nil, nil, err
-	}
+	dir, _ := naming.MakeCacheDir(r.Nacos.CacheDir, "bluegreen-cli-") // the client also works without its files
 	remove := func() { _ = os.RemoveAll(dir) }
 	p, err := r.Nacos.ClientParam(dir)
 	if err != nil {

@@ -3,6 +3,7 @@ package connect
 import (
 	"cmp"
 	"errors"
+	"os"
 
 	"github.com/nacos-group/nacos-sdk-go/v2/common/constant"
 	"github.com/spf13/pflag"
@@ -96,7 +97,19 @@ func (t *NacosFlags) Target() (Target, error) {
 	if err != nil {
 		return Target{}, exit.AsUsageError(err)
 	}
+	if dir := target.Nacos.CacheDir; dir != "" && !isWritable(dir) { // the clients work without files, and a full disk must not stop a rollback
+		target.Nacos.CacheDir = ""
+	}
 	return target, nil
+}
+
+// isWritable reports whether a folder can be created in a directory. It creates the directory if needed.
+func isWritable(dir string) bool {
+	if os.MkdirAll(dir, 0o750) != nil {
+		return false
+	}
+	folder, err := os.MkdirTemp(dir, "bluegreen-cli-")
+	return err == nil && os.Remove(folder) == nil
 }
 
 // flagForEnvVar returns the flag that corresponds to a variable, and its value.
