@@ -35,6 +35,9 @@ type Report struct {
 	FollowsReporting bool `json:",omitempty" yaml:",omitempty"`
 	// SDK is the version of the process's SDK, such as "0.10.0". It is "" up to 0.9.0.
 	SDK string `json:",omitempty" yaml:",omitempty"`
+	// ClockOffset is what a reader adds to the times of the report to get those of its own clock. Only control sets
+	// it, and it is never sent.
+	ClockOffset time.Duration `json:"-" yaml:"-"`
 }
 
 // Sights contains the observations that a process makes as a caller and that can block a release.

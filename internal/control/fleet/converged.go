@@ -102,7 +102,7 @@ func (r *Roster) findBusyProcesses(channel string, color sdk.Color, count func(*
 func describeInFlight(rep *sdk.Report, channel string, color sdk.Color, n int64) message.Message {
 	text := MsgRequestsInFlight.New(n, message.Color(color))
 	if c, _ := rep.Of(channel); len(c.Tasks) > 0 {
-		return msgWithTasks.New(text, describeTasks(&c, time.Now()))
+		return msgWithTasks.New(text, describeTasks(&c, time.Now().Add(-rep.ClockOffset)))
 	}
 	return text
 }

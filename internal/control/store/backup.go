@@ -27,7 +27,7 @@ func belongsInBackup(id string) bool {
 // backend must be a [Lister]. Backup returns an error if there is no index or documents are lost, so
 // that the result never replaces a better backup.
 func (s *Store) Backup(ctx context.Context) (map[string]string, error) {
-	reports, _ := s.backend.Agents(ctx) // a backup does not depend on them
+	reports, _ := s.Agents(ctx) // a backup does not depend on them
 	lost, err := findAllLostDocuments(ctx, s, reports)
 	if err != nil {
 		return nil, err

@@ -42,7 +42,7 @@ func findAllLostDocuments(ctx context.Context, s *Store, reports []sdk.Report) (
 // that the backend lacks.
 func (s *Store) CheckLost(ctx context.Context, channel string) error {
 	id := sdk.ChannelDataID(channel)
-	reports, _ := s.backend.Agents(ctx)
+	reports, _ := s.Agents(ctx)
 	if lost, _ := findLostDocuments(ctx, s, reports, func(other string) bool { return other == id }); len(lost) > 0 {
 		return textLostRevision.NewError(errRevisionLost, lost[id], obstacleRestore.New())
 	}
@@ -52,7 +52,7 @@ func (s *Store) CheckLost(ctx context.Context, channel string) error {
 // refuseLostChannel returns an error if processes offer the lost document of a channel. A new, idle channel
 // with that name would end its release at once.
 func refuseLostChannel(ctx context.Context, s *Store, channel string) error {
-	reports, _ := s.backend.Agents(ctx) // the search for the highest revision warns of the error
+	reports, _ := s.Agents(ctx) // the search for the highest revision warns of the error
 	if recovery.CollectEvidence(reports).DocumentCopies[sdk.ChannelDataID(channel)] == "" {
 		return nil
 	}

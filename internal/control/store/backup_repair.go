@@ -83,7 +83,7 @@ func highestRevision(ctx context.Context, s *Store, channel, text string) (int64
 	for _, e := range entries {
 		top = max(top, e.Revision)
 	}
-	reports, err := s.backend.Agents(ctx)
+	reports, err := s.Agents(ctx)
 	if err != nil {
 		s.settings.Warn(channel, message.AboutAgents.New(err))
 	}
@@ -133,7 +133,7 @@ func checkNoColorIsTakenOut(s *Store, ch *sdk.Channel, entries []documents.Entry
 
 // repairIndex raises the revision of the index above the revisions that processes report.
 func repairIndex(ctx context.Context, s *Store) error {
-	reports, err := s.backend.Agents(ctx)
+	reports, err := s.Agents(ctx)
 	if err != nil {
 		s.settings.Warn("index", message.AboutAgents.New(err))
 	}

@@ -93,7 +93,7 @@ var errNoReports = errors.New("failed to read the process reports, which show wh
 func awaitCopies(ctx context.Context, s *Store, backup map[string]string) (recovery.Input, error) {
 	deadline := time.Now().Add(copyTimeout)
 	for isFirst := true; ; isFirst = false {
-		reports, err := s.backend.Agents(ctx)
+		reports, err := s.Agents(ctx)
 		in := recovery.Input{Backup: backup, Evidence: recovery.CollectEvidence(reports), IsForced: s.settings.Force}
 		if err != nil && !in.IsForced {
 			return in, message.Because.NewError(errNoReports, err)

@@ -125,7 +125,7 @@ func (s *Store) Delete(ctx context.Context, channel string) error {
 // is not an error, because the processes may start later. It emits none if there are no processes
 // at all.
 func warnAboutAbsentServices(ctx context.Context, s *Store, doc Doc) {
-	reports, err := s.backend.Agents(ctx)
+	reports, err := s.Agents(ctx)
 	if err != nil {
 		if ctx.Err() == nil {
 			s.settings.Warn(doc.Name, textProcessesUnchecked.New(err))

@@ -39,7 +39,7 @@ func (s *Store) Lanes(ctx context.Context) ([]LaneView, error) {
 	if err != nil {
 		return nil, err
 	}
-	agents, err := s.backend.Agents(ctx)
+	agents, err := s.Agents(ctx)
 	if err != nil {
 		return nil, message.AboutAgents.NewError(err)
 	}

@@ -118,7 +118,7 @@ func awaitLaneUnused(ctx context.Context, s *Store, name, what string, isUsing f
 	end, err := barrier.Barrier[fleet.Blocker]{
 		Limit: s.settings.Timeout, Interval: barrier.FixedInterval[fleet.Blocker](s.settings.PollInterval),
 		Check: func(ctx context.Context) (blockers []fleet.Blocker, _ error) {
-			reports, err := s.backend.Agents(ctx)
+			reports, err := s.Agents(ctx)
 			if processes, unreadable = nil, err; err != nil {
 				blockers = append(blockers, fleet.Blocker{Kind: fleet.KindUnreadable})
 			}

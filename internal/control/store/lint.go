@@ -83,7 +83,7 @@ func readEverything(ctx context.Context, s *Store) (*preflight.Snapshot, error) 
 	if b, ok := s.originalBackend().(interface{ CheckAdminAPI(context.Context) error }); ok {
 		all.ForbiddenAdminAPI = b.CheckAdminAPI(ctx)
 	}
-	all.Reports, all.Unreadable = s.backend.Agents(ctx)
+	all.Reports, all.Unreadable = s.Agents(ctx)
 	all.LostContexts, all.Strays = fleet.LostContexts(all.Reports), s.findStrays(ctx, all.Reports)
 	text, err := s.Documents().Load(ctx, catalog.Index)
 	if err != nil {

@@ -91,7 +91,7 @@ func (op *operation) DownServices(ctx context.Context, color sdk.Color) (down []
 func (op *operation) quickDownServices(ctx context.Context, color sdk.Color) []fleet.Blocker {
 	ctx, cancel := context.WithTimeout(ctx, urgentReadLimit)
 	defer cancel()
-	reports, err := op.store.backend.Agents(reportread.WithSelection(ctx, op.doc.Has))
+	reports, err := op.store.Agents(reportread.WithSelection(ctx, op.doc.Has))
 	seen := fleet.NewRoster()
 	seen.Observe(time.Now(), reports)
 	return fleet.WithoutUnreadable(seen.DownServiceBlockers(op.doc.Channel, color, op.RequiredProcesses), err)

@@ -100,7 +100,7 @@ func (s *Store) KnownServices(ctx context.Context) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	reports, err := s.backend.Agents(ctx)
+	reports, err := s.Agents(ctx)
 	if err != nil {
 		return nil, err
 	}

@@ -13,7 +13,7 @@ import (
 
 // readScope reads the reports of a scope. Other readers of the backend may share the read.
 func (s *Store) readScope(ctx context.Context, scope reporting.Scope) ([]sdk.Report, error) {
-	return scope.Select(s.backend.Agents(reportread.WithSelection(ctx, scope.Includes)))
+	return scope.Select(s.Agents(reportread.WithSelection(ctx, scope.Includes)))
 }
 
 // ChannelReports returns the reports of a channel's services and their callers. Between releases the callers
@@ -63,9 +63,4 @@ func (s *Store) loadRoster(ctx context.Context, ch *sdk.Channel) (*roster.Docume
 		return nil, err
 	}
 	return s.state.rosterPages.Complete(ctx, s.Documents(), first)
-}
-
-// Agents returns the newest report of every process.
-func (s *Store) Agents(ctx context.Context) ([]sdk.Report, error) {
-	return s.backend.Agents(ctx)
 }

@@ -35,7 +35,7 @@ func (s *Store) Snapshot() *Store {
 	if _, isSnapshot := s.backend.(*snapshotBackend); isSnapshot {
 		return s
 	}
-	return &Store{&snapshotBackend{Backend: s.backend}, s.settings, s.state}
+	return &Store{&snapshotBackend{Backend: s.backend, original: s}, s.settings, s.state}
 }
 
 // originalBackend returns the backend with its optional methods, which a snapshot hides.
@@ -50,7 +50,8 @@ func (s *Store) originalBackend() Backend {
 type snapshotBackend struct {
 	Backend
 
-	texts sync.Map // by data ID
+	original *Store
+	texts    sync.Map // by data ID
 
 	readReports sync.Once
 	reports     []sdk.Report
@@ -85,7 +86,7 @@ func (b *snapshotBackend) Publish(ctx context.Context, dataID, content, old stri
 
 // Agents implements [Backend].
 func (b *snapshotBackend) Agents(ctx context.Context) ([]sdk.Report, error) {
-	b.readReports.Do(func() { b.reports, b.unreadable = b.Backend.Agents(ctx) })
+	b.readReports.Do(func() { b.reports, b.unreadable = b.original.Agents(ctx) })
 	return slices.Clone(b.reports), b.unreadable
 }
 

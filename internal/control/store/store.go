@@ -4,6 +4,7 @@ import (
 	"sync"
 
 	"github.com/bluegreen-go/bluegreen/internal/control/fleet/roster"
+	"github.com/bluegreen-go/bluegreen/internal/control/fleet/skew"
 	"github.com/bluegreen-go/bluegreen/internal/control/store/documents"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -17,15 +18,17 @@ type Store struct {
 
 // sharedState is the state that a client shares with its clones.
 type sharedState struct {
-	documents   documents.SharedState
-	channels    documents.ParseCache[*sdk.Channel]
-	index       documents.ParseCache[*sdk.Index]
-	history     historyCache
-	goodbyes    roster.GoodbyeCache
-	rosterPages roster.PageCache
-	hooks       *hookState
-	mu          sync.Mutex                // guards rosters
-	rosters     map[string]*roster.Roster // by channel
+	documents    documents.SharedState
+	channels     documents.ParseCache[*sdk.Channel]
+	index        documents.ParseCache[*sdk.Index]
+	history      historyCache
+	goodbyes     roster.GoodbyeCache
+	rosterPages  roster.PageCache
+	reportClocks skew.Reports
+	heartbeats   skew.Heartbeats
+	hooks        *hookState
+	mu           sync.Mutex                // guards rosters
+	rosters      map[string]*roster.Roster // by channel
 }
 
 // New returns a store over a backend.

@@ -187,7 +187,7 @@ func uptime(least time.Duration, now time.Time, services []string, color sdk.Col
 				continue
 			}
 			n++
-			if up := now.Sub(r.Identity.Start); up < least {
+			if up := now.Sub(r.Identity.Start.Add(r.ClockOffset)); up < least {
 				return newAnswer(NoData, textUptime.New(processLabel(r), up.Truncate(time.Second), least))
 			}
 		}

@@ -42,7 +42,7 @@ func (c *Counts) Add(other Counts) {
 
 // Interval contains the requests that have ended from the slot From until before the slot To. Its
 // length is a power of two, and From is a multiple of the length. So if two intervals overlap, one
-// contains the other.
+// contains the other. [History.SetClockOffset] keeps only the latter.
 type Interval struct {
 	From, To Slot
 	Counts
@@ -72,6 +72,8 @@ type History struct {
 	// LaterScopes is the number of scopes after [WithDelivery] that the process counts. It is 0 in 0.9.0.
 	LaterScopes Scope
 	Streams     []Stream
+
+	clockOffset time.Duration // see [History.SetClockOffset]
 }
 
 // Scope returns the kinds that the process counts, if its version is supported.

@@ -104,6 +104,9 @@ func (h *History) Extend(earlier History) {
 	if !h.IsCut {
 		return
 	}
+	defer h.SetClockOffset(h.clockOffset)
+	h.SetClockOffset(0) // intervals are joined by the clock of the process
+	earlier.SetClockOffset(0)
 	var start [kindCount][colorCount]Slot
 	for _, s := range h.Streams {
 		if first := &start[s.Kind.Among()][s.Color]; len(s.Intervals) > 0 && (*first == 0 || s.Intervals[0].From < *first) {

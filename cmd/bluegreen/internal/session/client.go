@@ -68,6 +68,7 @@ func (c *Client) WithStore(ctx context.Context, f func(s *store.Store, conn *con
 		}
 		defer c.Activity.SetDescription("closing the connection to Nacos")
 		err := status.ExplainMissing(ctx, s, c.channel, f(s, conn))
+		c.warnOfClock(s)
 		if errors.Is(err, store.ErrNotFound) {
 			c.WarnIfNoProcess(ctx, s)
 		}
@@ -83,6 +84,17 @@ func (c *Client) WithStore(ctx context.Context, f func(s *store.Store, conn *con
 		err = hook.checkProxy(ctx, s)
 	}
 	return errors.Join(err, connect.Close(conn.Close))
+}
+
+// warnOfClock names a large difference between the local clock and the reports that the command has read.
+func (c *Client) warnOfClock(s *store.Store) {
+	difference, direction := s.ClockDifference(), "ahead of"
+	if difference < 0 {
+		direction = "behind"
+	}
+	if difference != 0 {
+		c.Out.Logf("warning: the clock of this host seems to be %s %s the clocks of the processes; check its time synchronization\n", difference.Abs(), direction)
+	}
 }
 
 // ChangeChannel runs an operation that returns a channel, and prints the channel. If a wait has

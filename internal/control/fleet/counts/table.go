@@ -54,10 +54,14 @@ var (
 	noTotals  outcome.Totals
 )
 
-// History returns the intervals of the process. They are empty, and ok is false, if the report has no readable ones.
+// History returns the intervals of the process, by the reader's clock. They are empty, and ok is false, if the report
+// has no readable ones.
 func (p *Process) History() (h *outcome.History, ok bool) {
 	if p.history == nil {
 		p.history = decode(p.HistoryText, outcome.Parse, &noHistory)
+		if p.history != &noHistory {
+			p.history.SetClockOffset(p.ClockOffset)
+		}
 	}
 	return p.history, p.history != &noHistory
 }

@@ -29,6 +29,9 @@ type keptHistory struct {
 // read returns the history of a process up to its report. A nil map returns only what the report has.
 func (all Histories) read(p *counts.Process, newCode sdk.Color, now time.Time) (_ outcome.History, hasCounts bool) {
 	kept := all[p.Identity.Boot]
+	if kept != nil {
+		kept.setClockOffset(p.ClockOffset)
+	}
 	if kept == nil || kept.text != p.HistoryText {
 		h, ok := p.History()
 		if !ok || all == nil {
@@ -61,11 +64,18 @@ func clone(h outcome.History) outcome.History {
 	return h
 }
 
+// setClockOffset follows a new offset of the reports.
+func (k *keptHistory) setClockOffset(offset time.Duration) {
+	erased := outcome.History{Streams: k.erased}
+	erased.SetClockOffset(offset - k.ClockOffset())
+	k.SetClockOffset(offset)
+}
+
 func (k *keptHistory) update(h outcome.History, text string) {
 	for _, s := range k.Streams {
 		isOldCode := k.newCode != sdk.Neutral && sdk.Color(s.Color) == k.newCode.Other()
 		if isOldCode && h.ReopenedSlot[s.Color] > k.ReopenedSlot[s.Color] {
-			k.erased = append(k.erased, s)
+			k.erased = append(k.erased, outcome.Stream{Key: s.Key, Intervals: slices.Clone(s.Intervals)}) // Extend changes the original
 		}
 	}
 	h.Extend(k.History)

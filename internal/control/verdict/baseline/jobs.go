@@ -40,9 +40,10 @@ func (j Jobs) worst(other Jobs) Jobs {
 // jobProcess is a process with jobs.
 type jobProcess struct {
 	*sdk.Identity
-	isOpen   bool // its stage lets it start runs
-	progress []inventory.JobProgress
-	gates    []inventory.GateHistory
+	isOpen      bool // its stage lets it start runs
+	progress    []inventory.JobProgress
+	gates       []inventory.GateHistory
+	clockOffset time.Duration // see [sdk.Report.ClockOffset]
 }
 
 // readJobProcesses returns the processes with jobs by their service. An invalid section counts as missing.
@@ -55,7 +56,7 @@ func readJobProcesses(ch *sdk.Channel, reports []sdk.Report) map[string][]jobPro
 			continue
 		}
 		isFull := id.Color == sdk.Neutral || ch.StageOf(id.Color) == sdk.Full
-		p := jobProcess{Identity: id, isOpen: !r.Leaving && isFull}
+		p := jobProcess{Identity: id, isOpen: !r.Leaving && isFull, clockOffset: r.ClockOffset}
 		p.progress, _ = sdk.ReadSections[inventory.JobProgress](r, inventory.JobProgressSection)
 		p.gates, _ = sdk.ReadSections[inventory.GateHistory](r, inventory.GateSection)
 		byService[id.Service] = append(byService[id.Service], p)
@@ -98,12 +99,13 @@ func (c Counts) findOverdueRuns(color sdk.Color, with Level) (found []*Harm) {
 	processes := c.jobs[with.Service]
 	h := Harm{Usual: with, Color: color, Bad: 1, All: 1, IsLasting: true}
 	for _, p := range processes {
+		now := c.now.Add(-p.clockOffset) // by the clock of the process
 		for _, j := range p.progress {
 			usual, isKnown := with.Jobs[j.Job]
-			switch due := c.now.Sub(time.Unix(j.DueAt, 0)).Round(time.Second); {
+			switch due := now.Sub(time.Unix(j.DueAt, 0)).Round(time.Second); {
 			case p.Color != color, !isKnown, usual.IsOverdue:
 			case j.DueAt == 0, due < inventory.JobOverdueAfter:
-			case j.RunningSince > 0 && c.now.Sub(time.Unix(j.RunningSince, 0)) > pauseRatio*usual.LongestRun:
+			case j.RunningSince > 0 && now.Sub(time.Unix(j.RunningSince, 0)) > pauseRatio*usual.LongestRun:
 				found = append(found, h.asUndone(c.now, due, textBlockedJob.New(with.Service, j.Job, due, message.Color(color), usual.LongestRun)))
 			case p.isOpen && isDeniedToAll(processes, j.Job):
 				found = append(found, h.asUndone(c.now, due, textDeniedJob.New(with.Service, j.Job, due, message.Color(color))))
