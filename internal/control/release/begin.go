@@ -232,6 +232,13 @@ func (r *Runner) Replace(ctx context.Context, text, stage string) (*record.Recor
 	if err != nil {
 		return nil, err
 	}
+	if hasWaited, err := r.watchOldHeartbeat(ctx, &b); err != nil {
+		return nil, err
+	} else if hasWaited {
+		if b, err = r.readPendingRelease(ctx, text, stage); err != nil {
+			return nil, err
+		}
+	}
 	if b.isReplacement = b.hasUnfinishedRelease(); b.isReplacement {
 		r = r.asUrgent() // also if the abort ends the last release
 	}
@@ -260,9 +267,13 @@ func (r *Runner) withoutLog() *Runner {
 	return &quiet
 }
 
+func isStopped(rec *record.Record) bool {
+	return slices.Contains([]record.Status{record.Aborting, record.Aborted, record.Paused, record.Failed}, rec.State.Status)
+}
+
 // checkStopped returns an error if a release may still make progress. A controller comes back by itself.
 func (r *Runner) checkStopped(ctx context.Context, rec *record.Record) error {
-	if slices.Contains([]record.Status{record.Aborting, record.Aborted, record.Paused, record.Failed}, rec.State.Status) {
+	if isStopped(rec) {
 		return nil
 	}
 	gone, isGone := errors.AsType[*UnattendedError](r.Attended(ctx, rec))

@@ -57,7 +57,7 @@ func (e *UnattendedError) Message() message.Message {
 
 // Attended returns an [UnattendedError] if the process that ran the release is dead or has exited,
 // and no other process has taken over. It returns nil if the release is over, or if it has just begun and has
-// no heartbeat yet. The age of a heartbeat is measured with the clock of this process.
+// no heartbeat yet. At the first read of a store, the age of a heartbeat depends on the clocks of both processes.
 func (r *Runner) Attended(ctx context.Context, rec *record.Record) error {
 	return unlessNew(r.checkHasRunner(ctx, rec, isHeartbeatRecent))
 }

@@ -59,6 +59,8 @@ type List struct {
 	Blocked string `yaml:"blocked,omitempty"`
 	// Measurement has the verdict and the counts of the runners; see [List.MeasurementOf].
 	Measurement string `yaml:"measurement,omitempty"`
+
+	unchangedFor time.Duration
 }
 
 // restoreWaitCode gives the newest wait its code. The document has one code for all heartbeats.
@@ -140,8 +142,10 @@ func (l *Lease) parse(text string) (*List, error) {
 	return d, nil
 }
 
-// Load returns the list.
+// Load returns the list. If a heartbeat has a time at which it cannot have been written by the clock of this process, it
+// gets the time at which the store first read it.
 func (l *Lease) Load(ctx context.Context) (d *List, err error) {
+	began := time.Now()
 	text, err := l.store.Load(ctx, catalog.Runners+l.channel)
 	if err == nil {
 		d, err = l.parse(text)
@@ -149,13 +153,15 @@ func (l *Lease) Load(ctx context.Context) (d *List, err error) {
 	if err != nil {
 		return nil, textInRunners.NewError(l.channel, err)
 	}
+	d.convertToLocalTime(l.observe(d, began))
 	return d, nil
 }
 
 // Edit changes the document and retries if another process has changed it first. It replaces
 // a lost document by one in which a deployment may be running: see [newRunnerListAfterLoss].
 func (l *Lease) Edit(ctx context.Context, edit func(d *List)) error {
-	return l.store.Edit(ctx, catalog.Runners+l.channel, func(text string) (string, error) {
+	began, edited := time.Now(), &List{}
+	err := l.store.Edit(ctx, catalog.Runners+l.channel, func(text string) (string, error) {
 		d, err := l.parse(text)
 		if err != nil {
 			l.log.Warn("release: the list of runners is damaged or missing; creating a new one", "channel", l.channel, "error", err)
@@ -169,8 +175,13 @@ func (l *Lease) Edit(ctx context.Context, edit func(d *List)) error {
 		}
 		edit(d)
 		d.removeUnknownOwner()
+		edited = d
 		return sdk.Render(d)
 	})
+	if err == nil { // only then was the edited text the present one
+		l.observe(edited, began) // so each heartbeat of this runner also watches those of the others
+	}
+	return err
 }
 
 // StartHeartbeats writes heartbeats, also while the backend is unavailable. stop removes the heartbeat.
