@@ -17,7 +17,8 @@ func pipelineRows() (rows []Row) {
 	for i, system := range []string{"github-actions", "gitlab-ci"} {
 		rows = append(rows,
 			Row{system + "/cancelled in each phase", httpChain, func(j *Journey) { cancelInEachPhase(j.newPipeline(system)) }, i == 0},
-			Row{system + "/overtaken by bad code", httpChain, func(j *Journey) { overtakeWithBadCode(j.newPipeline(system)) }, i == 1})
+			Row{system + "/overtaken by bad code", httpChain, func(j *Journey) { overtakeWithBadCode(j.newPipeline(system)) }, i == 1},
+			Row{system + "/cancelled and restored", httpChain, func(j *Journey) { cancelAndRestore(j.newPipeline(system)) }, i == 1})
 	}
 	return append(rows, Row{"one line/a file that never changes", httpChain, releaseByOneLine, true})
 }
@@ -28,22 +29,34 @@ type pipeline struct {
 	scripts map[string]string // by the name of the step or job
 }
 
+// afterCancellation is the name of the script that the CI system runs after it has cancelled the release.
+const afterCancellation = "cancelled"
+
 func (j *Journey) newPipeline(system string) *pipeline {
 	var file struct {
-		Jobs   map[string]struct{ Steps []struct{ Name, Run string } } // GitHub
+		Jobs   map[string]struct{ Steps []struct{ Name, If, Run string } } // GitHub
 		Others map[string]yaml.Node                                    `yaml:",inline"`
 	}
 	j.must(yaml.Unmarshal([]byte(j.read("pipeline/"+system+".yml")), &file))
 	p := &pipeline{j, map[string]string{}}
 	for name, node := range file.Others {
-		var job struct{ Script []string } // GitLab
+		var job struct { // GitLab
+			Script      []string
+			AfterScript []string `yaml:"after_script"`
+		}
 		if node.Decode(&job) == nil {
 			p.scripts[name] = strings.Join(job.Script, "\n")
+		}
+		if len(job.AfterScript) > 0 {
+			p.scripts[afterCancellation] = "CI_JOB_STATUS=canceled\n" + strings.Join(job.AfterScript, "\n")
 		}
 	}
 	for _, job := range file.Jobs {
 		for _, step := range job.Steps {
 			p.scripts[step.Name] = step.Run
+			if strings.Contains(step.If, "cancelled()") {
+				p.scripts[afterCancellation] = step.Run
+			}
 		}
 	}
 	return p
@@ -130,10 +143,23 @@ func overtakeWithBadCode(p *pipeline) {
 	p.Break(script.Fails)
 	p.start("preview", New).ExpectExit(0)
 	p.start("release", New).ExpectExit(exitNeedsOperator)
+	p.ExpectDeployed(Old)
+	p.expectText("release.log", "to release a fix: bluegreen apply release.yaml --set order=")
 	p.start("rollback", cancelled).ExpectExit(exitRefused)
 	p.start("restore", New).ExpectExit(0)
 	p.start("report", New).ExpectExit(0)
 	p.expectText("report.md", "rolled back")
+}
+
+// cancelAndRestore cancels a job whose new code has users. The job gives them to the old code, and the CI system ends the release.
+func cancelAndRestore(p *pipeline) {
+	p.setPace("ramp: {steps: [50, 55, 60, 65, 70, 75, 80, 85, 90], hold: 14s}\n")
+	job := p.start("release", New)
+	p.awaitShare("blue is drained", func(blue, _ int) bool { return blue == 0 })
+	p.awaitShare("the new code has users", func(blue, _ int) bool { return blue > 0 })
+	job.Interrupt()
+	p.ExpectServing(Old)
+	p.start(afterCancellation, New).ExpectExit(0)
 	p.ExpectDeployed(Old)
 }
 
