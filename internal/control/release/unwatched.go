@@ -49,9 +49,27 @@ func (s *session) suspendAtEnd(ctx context.Context, last *record.Record) {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	rec, err := s.Load(ctx, last.Channel, nil)
-	if err == nil && !isAnotherRelease(last, rec) && s.Lease.IsOnlyRunner(ctx) && s.suspend(ctx, rec, limit) {
+	switch {
+	case err != nil, isAnotherRelease(last, rec), !s.Lease.IsOnlyRunner(ctx):
+	case rec.State.Status == record.Aborting:
+		s.beginStoredAbort(ctx, rec)
+	case s.suspend(ctx, rec, limit):
 		s.enter(rec)
 	}
+}
+
+// beginStoredAbort takes the share from the new code if the runner ends between the decision to abort and its first
+// publish. The next runner does the rest of the abort.
+func (s *session) beginStoredAbort(ctx context.Context, rec *record.Record) {
+	ch, err := s.Rules(ctx, rec.Channel)
+	if err != nil || !rec.State.Deployed || rec.HasPassedVerification() || !ch.IsActive() || ch.StageOf(rec.First()) <= sdk.Registered {
+		return
+	}
+	st, err := s.Fenced(rec).Status(ctx, rec.Channel)
+	if err == nil && len(rec.ServicesWithoutOldCode(st)) == 0 {
+		err = s.publishSuspension(ctx, rec, ch)
+	}
+	s.reportFailedSuspension(rec, err)
 }
 
 // suspend stores a suspension in rec and publishes it, if users would not fare worse for it. It completes one that is only
@@ -74,11 +92,16 @@ func (s *session) suspend(ctx context.Context, rec *record.Record, limit time.Du
 	if err == nil {
 		err = s.publishSuspension(ctx, rec, ch)
 	}
+	s.reportFailedSuspension(rec, err)
+	return isChanged
+}
+
+// reportFailedSuspension tells people of an error, which may be nil. After a conflict, another process is in charge.
+func (s *session) reportFailedSuspension(rec *record.Record, err error) {
 	if err != nil && !errors.Is(err, sdk.ErrConflict) {
 		s.Log.Warn("release: the new code may still have its share", "channel", rec.Channel, "error", err)
 		s.Notifier.FailedMove(rec, sdk.Both(1).With(rec.First(), 0), err)
 	}
-	return isChanged
 }
 
 // publishSuspension gives the old code all work. If that colour is drained already, callers get as much time to discover it
