@@ -246,7 +246,8 @@ func (r *Runner) Replace(ctx context.Context, text, stage string) (*record.Recor
 		if err := r.prepareOrRefuse(ctx, &b); err != nil {
 			return nil, err
 		}
-		return r.storeNewRelease(ctx, &b)
+		rec, err := r.storeNewRelease(ctx, &b)
+		return rec, r.explainConflict(ctx, b.record.Channel, err)
 	}
 	if err := r.withoutLog().prepareOrRefuse(ctx, &b); err != nil { // before anything is aborted
 		return nil, err

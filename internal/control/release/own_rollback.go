@@ -1,6 +1,7 @@
 package release
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -59,6 +60,15 @@ func (r *Runner) checkNotRollingBack(ctx context.Context, last *record.Record) e
 		return nil
 	}
 	return textAwaitsRollback.NewError(last.Channel, record.ErrRuns, last.Release(), ErrRollingBack)
+}
+
+// explainConflict returns [ErrRollingBack] in place of a conflict with the start of an own rollback, and err otherwise.
+func (r *Runner) explainConflict(ctx context.Context, channel string, err error) error {
+	if !errors.Is(err, sdk.ErrConflict) {
+		return err
+	}
+	last, _ := r.client().Load(ctx, channel, nil) // without it, the conflict stays
+	return cmp.Or(r.checkNotRollingBack(ctx, last), err)
 }
 
 // answerAfterOwnRollback returns the result of a command that expects an aborted release, and comes after its own rollback
