@@ -99,7 +99,7 @@ func (r *Record) MayLeaveNewCode(st *store.Status, c baseline.Counts, now time.T
 }
 
 // isOldColorWorse reports whether users fare worse on the second colour. If it has had hardly any requests lately, its
-// baseline stands in for them.
+// baseline and its last requests stand in for them.
 func (r *Record) isOldColorWorse(c baseline.Counts, now time.Time) bool {
 	const lookBack, minRequests, minExcess = time.Minute, 20, 0.02
 	if cause, _ := r.ReasonAgainstRollback(); cause == response.OldCode {
@@ -113,10 +113,15 @@ func (r *Record) isOldColorWorse(c baseline.Counts, now time.Time) bool {
 		return c.Served(users, now.Add(-lookBack), r.plan.Health(), color).Unserved()
 	}
 	withOld, withNew := unserved(r.First().Other()), unserved(r.First())
-	if withOld.Total < minRequests {
-		withOld = stats.Counts{Bad: users.Failed, Total: users.Ended}
+	isWorse := func(a, b stats.Counts) bool {
+		return a.Rate() >= b.Rate()+minExcess && stats.EvidenceOfWorse(a, b) >= stats.Suspicious
 	}
-	return withOld.Rate() >= withNew.Rate()+minExcess && stats.EvidenceOfWorse(withOld, withNew) >= stats.Suspicious
+	if withOld.Total >= minRequests {
+		return isWorse(withOld, withNew)
+	}
+	lastWithOld, withNewThen := c.LastRequests(r.First().Other(), minRequests)
+	wasWorse := isWorse(lastWithOld, withNewThen) && isWorse(lastWithOld, withNew)
+	return wasWorse || isWorse(stats.Counts{Bad: users.Failed, Total: users.Ended}, withNew)
 }
 
 // Postponed has overrides that apply when the release reaches a step again.

@@ -8,9 +8,11 @@ package baseline
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/control/fleet/counts"
+	"github.com/bluegreen-go/bluegreen/internal/control/verdict/stats"
 	"github.com/bluegreen-go/bluegreen/internal/report/outcome"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -44,7 +46,8 @@ type Counts struct {
 	calls  counts.Calls
 	// entries has all reported intervals of whole requests. They are complete before the slot completeUntil.
 	entries       []outcome.Interval
-	left          []outcome.Interval // the entries whose clients have left
+	entriesOn     sdk.PerColor[[]outcome.Interval] // the entries of each colour
+	left          []outcome.Interval               // the entries whose clients have left
 	completeUntil outcome.Slot
 	firstSlot     outcome.Slot // of all reports; the counting may have begun within it
 	// reportedTraffic is the rate of the busiest service by [sdk.Report.Traffic], which may be old.
@@ -84,7 +87,7 @@ func Sum(ch *sdk.Channel, table counts.Table, now time.Time) Counts {
 				c.firstSlot = min(c.firstSlot, s.Intervals[0].From)
 			}
 			if s.Kind.Among() == outcome.Entry {
-				c.entries = append(c.entries, s.Effect()...)
+				c.addEntries(sdk.Color(s.Color), s.Effect())
 			}
 			if s.Kind == outcome.Left {
 				c.left = append(c.left, s.Intervals...)
@@ -107,6 +110,32 @@ func Sum(ch *sdk.Channel, table counts.Table, now time.Time) Counts {
 		}
 	}
 	return c
+}
+
+func (c *Counts) addEntries(color sdk.Color, intervals []outcome.Interval) {
+	c.entries = append(c.entries, intervals...)
+	if color != sdk.Neutral {
+		c.entriesOn = c.entriesOn.With(color, append(c.entriesOn.Of(color), intervals...))
+	}
+}
+
+// LastRequests returns the failures in the last requests of a colour, however old they are, and those of the other colour
+// in the same time. It takes whole intervals, until it has the least number of requests or none is left.
+func (c Counts) LastRequests(color sdk.Color, least int64) (own, other stats.Counts) {
+	newestFirst := slices.SortedFunc(slices.Values(c.entriesOn.Of(color)), func(a, b outcome.Interval) int { return cmp.Compare(b.From, a.From) })
+	var from, until outcome.Slot
+	for _, in := range newestFirst {
+		if own.Total >= least && in.From < from {
+			break
+		}
+		own, from, until = own.Plus(stats.Counts{Bad: in.Failed, Total: in.Ended}), in.From, max(until, in.To)
+	}
+	for _, in := range c.entriesOn.Of(color.Other()) {
+		if in.From < until && in.To > from {
+			other = other.Plus(stats.Counts{Bad: in.Failed, Total: in.Ended})
+		}
+	}
+	return own, other
 }
 
 // addProcess adds the newest slots of a process. The counting began within firstSlot, so that slot lowers a rate.
