@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/control/fleet/counts"
+	"github.com/bluegreen-go/bluegreen/internal/control/plan"
 	"github.com/bluegreen-go/bluegreen/internal/control/release/clock"
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
@@ -53,6 +54,8 @@ func (s *session) suspendAtEnd(ctx context.Context, last *record.Record) {
 	case err != nil, isAnotherRelease(last, rec), !s.Lease.IsOnlyRunner(ctx):
 	case rec.State.Status == record.Aborting:
 		s.beginStoredAbort(ctx, rec)
+	case rec.ReturnsOnTrial():
+		s.interruptTrial(ctx, rec.WithMeasurementsOf(s.memory.Response))
 	case s.suspend(ctx, rec, limit):
 		s.enter(rec)
 	}
@@ -68,6 +71,19 @@ func (s *session) beginStoredAbort(ctx context.Context, rec *record.Record) {
 	st, err := s.Fenced(rec).Status(ctx, rec.Channel)
 	if err == nil && len(rec.ServicesWithoutOldCode(st)) == 0 {
 		err = s.publishSuspension(ctx, rec, ch)
+	}
+	s.reportFailedSuspension(rec, err)
+}
+
+// interruptTrial takes the share from a returning colour that has not passed its trial. The release stays in its step, and
+// the next runner publishes that share again.
+func (s *session) interruptTrial(ctx context.Context, rec *record.Record) {
+	if rec.Step().Kind != plan.Share {
+		return
+	}
+	st, recent, err := s.runner.readFleet(ctx, rec)
+	if err == nil && st.Channel.Share.Of(rec.First()) > 0 && !st.Channel.Release.ByHand && rec.CanSecondColorServe(st, recent, clock.Now()) {
+		err = s.publishSuspension(ctx, rec, st.Channel)
 	}
 	s.reportFailedSuspension(rec, err)
 }
@@ -121,13 +137,18 @@ func (s *session) publishSuspension(ctx context.Context, rec *record.Record, ch 
 
 // mayLeaveNewCode reads the processes for [record.Record.MayLeaveNewCode]. It returns false if it cannot.
 func (r *Runner) mayLeaveNewCode(ctx context.Context, rec *record.Record) bool {
+	st, recent, err := r.readFleet(ctx, rec)
+	return err == nil && rec.MayLeaveNewCode(st, recent, clock.Now())
+}
+
+// readFleet returns the processes of a release, and their newest requests.
+func (r *Runner) readFleet(ctx context.Context, rec *record.Record) (*store.Status, baseline.Counts, error) {
 	st, err := r.client().Fenced(rec).Status(ctx, rec.Channel)
 	if err != nil {
-		return false
+		return nil, baseline.Counts{}, err
 	}
 	reports, _ := r.store.ChannelReports(ctx, st.Channel) // the readable ones show how users fare
-	now := clock.Now()
-	return rec.MayLeaveNewCode(st, baseline.Sum(st.Channel, counts.Read(rec.Channel, reports), now), now)
+	return st, baseline.Sum(st.Channel, counts.Read(rec.Channel, reports), clock.Now()), nil
 }
 
 // IsFaulty reports whether a program may roll a release back: [record.Record.IsFaulty] is true, or its last runner has left it

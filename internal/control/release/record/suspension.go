@@ -94,6 +94,11 @@ func (r *Record) MayLeaveNewCode(st *store.Status, c baseline.Counts, now time.T
 	case !r.HasNewCodeWork(st.Channel):
 		return true
 	}
+	return r.CanSecondColorServe(st, c, now)
+}
+
+// CanSecondColorServe reports whether the second colour runs the old code, and is neither too small nor worse for users.
+func (r *Record) CanSecondColorServe(st *store.Status, c baseline.Counts, now time.Time) bool {
 	isTooSmall := r.watch.HasFoundHalfTooSmall() || r.watch.IsRush(c.Growth(r.watch.Baseline).Recent)
 	return len(r.ServicesWithoutOldCode(st)) == 0 && !isTooSmall && !r.isOldColorWorse(c, now)
 }
