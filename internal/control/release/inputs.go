@@ -43,8 +43,8 @@ func (r *Runner) Submit(ctx context.Context, channel string, in record.Input, wh
 			return rec, err
 		}
 		change := record.Change{Input: in, Why: message.Text(why)}
-		if in == record.Rollback && r.isUnasked && (rec.IsOwnRollbackDue() || rec.IsInOwnRollback()) {
-			if change.Event = record.OwnRollback().Event; rec.State.IsRollback() && rec.State.Status != record.Failed {
+		if in == record.Rollback && r.isUnasked {
+			if change.Event = rec.UnaskedRollbackEvent(); rec.IsInOwnRollback() && rec.State.Status != record.Failed {
 				return rec, nil
 			}
 		}

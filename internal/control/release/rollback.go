@@ -29,7 +29,7 @@ const (
 func WithCaller(c Caller) Option { return optionFunc(func(r *Runner) { r.caller = c }) }
 
 // Unasked returns a runner for a program that rolls back without an operator. After an abort by a gate, its rollback is the
-// one that the runner of the release would begin, with its trial.
+// one that the runner of the release would begin, with its trial. A release that its runner has left gets that trial too.
 func (r *Runner) Unasked() *Runner {
 	unasked := *r
 	unasked.isUnasked = true

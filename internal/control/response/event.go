@@ -62,6 +62,7 @@ const (
 	Called      EventKind = "witness"      // the second colour gets the old code
 	Dismissed   EventKind = "dismiss"      // it gets the new code again, because the old code has failed
 	OwnRollback EventKind = "own-rollback" // a program, and no operator, rolls back after an abort by a gate
+	Cleanup     EventKind = "cleanup"      // a program rolls back a release that its runner has left
 )
 
 // HasShare reports whether the event gives [Event.Color] its part of [Event.Share].

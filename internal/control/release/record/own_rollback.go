@@ -66,14 +66,27 @@ func (r *Record) HasOwnRollback() bool {
 	return r.State.IsRollback() && slices.ContainsFunc(r.Log, Change.IsOwnRollback)
 }
 
-// IsInOwnRollback reports whether the release is rolling back by itself, and no operator has taken that over.
+// UnaskedRollbackEvent returns the event of a rollback that a program begins or continues; zero if it is an ordinary one.
+// Both events give the returning colour a trial.
+func (r *Record) UnaskedRollbackEvent() response.Event {
+	isLeftWithNewCode := r.Facts.RollsBackByItself && r.State.Deployed && !r.State.Over() && !r.IsFaulty()
+	switch {
+	case r.IsOwnRollbackDue(), r.IsInOwnRollback() && r.HasOwnRollback():
+		return OwnRollback().Event
+	case r.IsInOwnRollback(), isLeftWithNewCode:
+		return response.Event{Kind: response.Cleanup}
+	}
+	return response.Event{}
+}
+
+// IsInOwnRollback reports whether a program is rolling the release back, and no operator has taken that over.
 func (r *Record) IsInOwnRollback() bool {
 	if !r.Facts.RollsBackByItself || !r.State.SkipsDelays() || r.State.Over() {
 		return false
 	}
 	for _, c := range slices.Backward(r.Log) {
 		if c.Input == Rollback {
-			return c.IsOwnRollback()
+			return c.IsOwnRollback() || c.Event.Kind == response.Cleanup
 		}
 	}
 	return false
