@@ -13,7 +13,7 @@ import (
 // channel is the name of the channel in each journey.
 const channel = "checkout"
 
-// In each row, one version of the command begins a release, and the other one takes it over in the ramp.
+// In each row, one version of the command begins a release, and the other one takes it over.
 func TestCommandsShareARelease(t *testing.T) {
 	if program.Released == "" {
 		t.Skip("run `make integration`, which names the last release")
@@ -41,6 +41,21 @@ func TestCommandsShareARelease(t *testing.T) {
 			})
 			j.RollBack()
 			j.With(old, func() { j.Do("lint") }) // it refuses a channel with an unknown field
+		}),
+		row("the old one ramps again", "stall", func(j *journey.Journey) {
+			apply := j.Apply(journey.New, journey.Pace{Ramp: "{steps: [50], hold: 14s}", ListsVersions: true, Services: "keepAborted: true\n"})
+			j.AwaitOutput("apply", "blue has 50% of the requests")
+			apply.Interrupt()
+			j.ExpectServing(journey.Old)
+			j.With(old, func() { j.Do("run", channel, "--fail-fast") })
+			j.ExpectDeployed(journey.New)
+		}),
+		row("the old one ends a trial", "booth", func(j *journey.Journey) {
+			j.Break(script.Fails)
+			apply := j.Apply(journey.New, journey.Pace{Ramp: "{steps: [50], hold: 1m}", ListsVersions: true, Services: "drain: {steps: [25]}\n"})
+			j.AwaitOutput("apply", "trial with the old code")
+			apply.Interrupt()
+			j.With(old, j.RollBack)
 		}),
 		row("the new one continues", "mart", func(j *journey.Journey) {
 			j.With(old, func() { leaveInRamp(j) })

@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 	"time"
@@ -40,6 +41,17 @@ func (j *Journey) With(command string, f func()) {
 func (c *Command) Interrupt() {
 	c.cancel()
 	<-c.done
+}
+
+// AwaitOutput blocks until a command has printed a text.
+func (j *Journey) AwaitOutput(command, text string) {
+	j.t.Helper()
+	j.await(command+" prints "+text, func() error {
+		if got, _ := os.ReadFile(j.path(command + ".log")); !strings.Contains(string(got), text) { // the file may not exist yet
+			return fmt.Errorf("it has printed\n%s", got)
+		}
+		return nil
+	})
 }
 
 func (j *Journey) startLogged(log, program string, args ...string) *Command {
@@ -97,9 +109,10 @@ func (j *Journey) Crash(units ...string) {
 
 // Pace is the only part of a plan that a row chooses: the fields ramp and verify, in YAML; "": the default.
 type Pace struct {
-	Ramp, Verify string
-	NamesVersion bool   // the plan has deploy.version, so that a retry need not wait for queued restarts
-	Services     string // the lines add and remove
+	Ramp, Verify  string
+	NamesVersion  bool   // the plan has deploy.version, so that a retry need not wait for queued restarts
+	ListsVersions bool   // the plan has deploy.versions with all services, so that it rolls back by itself
+	Services      string // further lines, such as add and remove
 }
 
 // Apply starts the release of a version.
@@ -107,6 +120,13 @@ func (j *Journey) Apply(version string, pace Pace, flags ...string) *Command {
 	deploy := "command: ./deploy.sh " + version
 	if pace.NamesVersion {
 		deploy += ", version: " + version
+	}
+	if pace.ListsVersions {
+		var versions []string
+		for _, service := range j.chain {
+			versions = append(versions, service.Name+": "+version)
+		}
+		deploy = "command: ./deploy.sh, versions: {" + strings.Join(versions, ", ") + "}"
 	}
 	plan := fmt.Sprintf("apiVersion: bluegreen/v1\nchannel: %s\nrelease: %s\ndeploy: {%s}\nramp: %s\n", channel, version, deploy, pace.Ramp)
 	plan += pace.Services

@@ -34,8 +34,10 @@ const afterCancellation = "cancelled"
 
 func (j *Journey) newPipeline(system string) *pipeline {
 	var file struct {
-		Jobs   map[string]struct{ Steps []struct{ Name, If, Run string } } // GitHub
-		Others map[string]yaml.Node                                    `yaml:",inline"`
+		Jobs map[string]struct {
+			Steps []struct{ Name, If, Run string }
+		} // GitHub
+		Others map[string]yaml.Node `yaml:",inline"`
 	}
 	j.must(yaml.Unmarshal([]byte(j.read("pipeline/"+system+".yml")), &file))
 	p := &pipeline{j, map[string]string{}}
