@@ -13,6 +13,8 @@ import (
 // channel is the name of the channel in each journey.
 const channel = "checkout"
 
+const exitNeedsOperator = 10
+
 // In each row, one version of the command begins a release, and the other one takes it over.
 func TestCommandsShareARelease(t *testing.T) {
 	if program.Released == "" {
@@ -43,11 +45,16 @@ func TestCommandsShareARelease(t *testing.T) {
 			j.With(old, func() { j.Do("lint") }) // it refuses a channel with an unknown field
 		}),
 		row("the old one ramps again", "stall", func(j *journey.Journey) {
-			apply := j.Apply(journey.New, journey.Pace{Ramp: "{steps: [50], hold: 14s}", ListsVersions: true, Services: "keepAborted: true\n"})
-			j.AwaitOutput("apply", "blue has 50% of the requests")
-			apply.Interrupt()
+			const asksInVain = "keepAborted: true\nwaits: {answer: 30s}\ngates: [{name: health, health: {require: [stall-back never]}}]\n"
+			j.Apply(journey.New, journey.Pace{Ramp: "{steps: [50], hold: 5s}", ListsVersions: true, Services: asksInVain}, "--fail-fast").ExpectExit(exitNeedsOperator)
 			j.ExpectServing(journey.Old)
-			j.With(old, func() { j.Do("run", channel, "--fail-fast") })
+			j.With(old, func() {
+				run := j.Start("run", channel)
+				j.Do("retry", channel)
+				j.AwaitStatus("waiting")
+				j.Do("promote", channel)
+				run.ExpectExit(0)
+			})
 			j.ExpectDeployed(journey.New)
 		}),
 		row("the old one ends a trial", "booth", func(j *journey.Journey) {

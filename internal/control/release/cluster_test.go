@@ -51,13 +51,18 @@ type fakeBackend struct {
 	writesUntilHook int      // publishes until the call of then; < 0: never
 	writeHook       func()
 
-	crashedBoots sync.Map              // the reports of these processes are hidden
-	agentsErr    atomic.Pointer[error] // of reading the reports
+	crashedBoots  sync.Map              // the reports of these processes are hidden
+	agentsErr     atomic.Pointer[error] // of reading the reports
+	doReportsHang atomic.Bool
 }
 
 func (b *fakeBackend) Agents(ctx context.Context) ([]sdk.Report, error) {
 	if err := b.agentsErr.Load(); err != nil {
 		return nil, *err
+	}
+	if b.doReportsHang.Load() {
+		<-ctx.Done()
+		return nil, ctx.Err()
 	}
 	reports, err := b.Memory.Agents(ctx)
 	return slices.DeleteFunc(reports, func(r sdk.Report) bool {

@@ -68,24 +68,21 @@ func (s *session) beginStoredAbort(ctx context.Context, rec *record.Record) {
 	if err != nil || !rec.State.Deployed || rec.HasPassedVerification() || !ch.IsActive() || ch.StageOf(rec.First()) <= sdk.Registered {
 		return
 	}
-	st, err := s.Fenced(rec).Status(ctx, rec.Channel)
-	if err == nil && len(rec.ServicesWithoutOldCode(st)) == 0 {
-		err = s.publishSuspension(ctx, rec, ch)
+	if st, _ := s.readFleetInTime(ctx, rec, ch); len(rec.ServicesWithoutOldCode(st)) == 0 {
+		s.reportFailedSuspension(rec, s.publishSuspension(ctx, rec, ch))
 	}
-	s.reportFailedSuspension(rec, err)
 }
 
 // interruptTrial takes the share from a returning colour that has not passed its trial. The release stays in its step, and
 // the next runner publishes that share again.
 func (s *session) interruptTrial(ctx context.Context, rec *record.Record) {
-	if rec.Step().Kind != plan.Share {
+	ch, err := s.Rules(ctx, rec.Channel)
+	if err != nil || rec.Step().Kind != plan.Share || ch.Share.Of(rec.First()) == 0 || ch.Release.ByHand {
 		return
 	}
-	st, recent, err := s.runner.readFleet(ctx, rec)
-	if err == nil && st.Channel.Share.Of(rec.First()) > 0 && !st.Channel.Release.ByHand && rec.CanSecondColorServe(st, recent, clock.Now()) {
-		err = s.publishSuspension(ctx, rec, st.Channel)
+	if st, recent := s.readFleetInTime(ctx, rec, ch); rec.CanSecondColorServe(st, recent, clock.Now()) {
+		s.reportFailedSuspension(rec, s.publishSuspension(ctx, rec, ch))
 	}
-	s.reportFailedSuspension(rec, err)
 }
 
 // suspend stores a suspension in rec and publishes it, if users would not fare worse for it. It completes one that is only
@@ -97,7 +94,8 @@ func (s *session) suspend(ctx context.Context, rec *record.Record, limit time.Du
 	if err != nil || !rec.HasNewCodeWork(ch) {
 		return false
 	}
-	if !s.runner.mayLeaveNewCode(ctx, rec.WithMeasurementsOf(s.memory.Response)) {
+	st, recent := s.readFleetInTime(ctx, rec, ch)
+	if !rec.WithMeasurementsOf(s.memory.Response).MayLeaveNewCode(st, recent, clock.Now()) {
 		return false
 	}
 	if isChanged = !rec.IsSuspended(); isChanged {
@@ -135,10 +133,16 @@ func (s *session) publishSuspension(ctx context.Context, rec *record.Record, ch 
 	return fenced.Suspend(ctx, rec.Channel, rec.First())
 }
 
-// mayLeaveNewCode reads the processes for [record.Record.MayLeaveNewCode]. It returns false if it cannot.
-func (r *Runner) mayLeaveNewCode(ctx context.Context, rec *record.Record) bool {
-	st, recent, err := r.readFleet(ctx, rec)
-	return err == nil && rec.MayLeaveNewCode(st, recent, clock.Now())
+// readFleetInTime is like [Runner.readFleet], but leaves most of the time of ctx for the move. If the read takes longer, as in a
+// large channel, it returns the rules without processes, and the requests of the last snapshot.
+func (s *session) readFleetInTime(ctx context.Context, rec *record.Record, ch *sdk.Channel) (*store.Status, baseline.Counts) {
+	deadline, _ := ctx.Deadline()
+	ctx, cancel := context.WithTimeout(ctx, time.Until(deadline)/3)
+	defer cancel()
+	if st, recent, err := s.runner.readFleet(ctx, rec); err == nil && ctx.Err() == nil {
+		return st, recent
+	}
+	return &store.Status{Channel: ch}, baseline.Sum(ch, s.counts, clock.Now())
 }
 
 // readFleet returns the processes of a release, and their newest requests.
@@ -158,5 +162,9 @@ func (r *Runner) IsFaulty(ctx context.Context, rec *record.Record) bool {
 		return true
 	}
 	_, isUnattended := errors.AsType[*UnattendedError](r.Attended(ctx, rec))
-	return isUnattended && rec.State.Status != record.Failed && r.mayLeaveNewCode(ctx, rec)
+	if !isUnattended || rec.State.Status == record.Failed {
+		return false
+	}
+	st, recent, err := r.readFleet(ctx, rec)
+	return err == nil && rec.MayLeaveNewCode(st, recent, clock.Now())
 }

@@ -83,6 +83,14 @@ func TestLastRunnerTakesTheShareAndTheNextRampsAgain(t *testing.T) {
 	}
 }
 
+func TestSlowReportsDoNotDelayTheLastMove(t *testing.T) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
+		w.startShopTraffic(failNewCodeAtRate(0))
+		w.interruptAt(bothServices, atHalf, func() { w.backend.doReportsHang.Store(true) })
+		w.wantRules(suspended)
+	})
+}
+
 func TestProgramEndsAReleaseThatWasInterruptedBeforeItsRamp(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *testCluster) {
 		w.startShopTraffic(failNewCodeAtRate(0))
