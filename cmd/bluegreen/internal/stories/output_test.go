@@ -40,7 +40,7 @@ func terminalOf(journal string) string {
 	var all []terminal
 	for _, m := range commandInJournal.FindAllStringSubmatch(journal, -1) {
 		if typed, command := m[1], m[2]; typed != "" {
-			all = append(all, terminal{command: command, text: planPath.ReplaceAllString(typed, "$1") + "\n"})
+			all = append(all, terminal{command: command, text: typed + "\n"})
 			continue
 		}
 		i := slices.IndexFunc(all, func(t terminal) bool { return t.command == m[3] && (t.id == m[4] || t.id == "") })
@@ -51,7 +51,7 @@ func terminalOf(journal string) string {
 	for _, t := range all {
 		text.WriteString(t.text)
 	}
-	return text.String()
+	return planPath.ReplaceAllString(text.String(), "$1")
 }
 
 // withoutChance removes what differs between the runs of one story.
