@@ -7,13 +7,13 @@ env: {BLUEGREEN_REQUIRE_REPLAY: "1"}
 jobs:
   random-stories:
     runs-on: ubuntu-24.04
-    timeout-minutes: 180
+    timeout-minutes: 240
     steps:
       - uses: actions/checkout@v5.0.0
         with: {persist-credentials: false}
       - uses: actions/setup-go@v6.0.0
         with: {go-version: "1.27", check-latest: true}
-      # Each run has seeds of its own.
+      # Each run has seeds of its own. It also draws 600 trains, and 600 nights without a person.
       - run: make world SEED="$((GITHUB_RUN_NUMBER * 100000))" N=3000
       - if: failure()
         uses: actions/upload-artifact@v4.6.2

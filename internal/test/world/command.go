@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync/atomic"
+	"time"
 )
 
 // runnerCommands lists the commands that carry out a release.
@@ -18,12 +20,26 @@ type command struct {
 	link     *link
 	ctx      context.Context // ends with the command
 	exit     context.CancelFunc
+	signal   context.CancelFunc // asks the command to end
 	exitCode chan int
+
+	startedAt             time.Time
+	isSignalled, isKilled atomic.Bool
+	isLate                atomic.Bool // it was killed because it had not ended after a signal
+}
+
+// kill ends a command as kill -9 does.
+func (c *command) kill() {
+	c.isKilled.Store(true)
+	c.link.kill()
+	c.exit()
 }
 
 func (w *world) startCommand(args ...string) *command {
-	c := &command{name: args[0], link: w.nacos.newLink(""), exitCode: make(chan int, 1)}
+	c := &command{name: args[0], link: w.nacos.newLink(""), exitCode: make(chan int, 1), startedAt: time.Now()}
 	c.ctx, c.exit = context.WithCancel(w.ctx)
+	running, signal := context.WithCancel(c.ctx)
+	c.signal = signal
 	context.AfterFunc(c.ctx, c.link.kill)
 	withLock(&w.operator.mu, func() { w.operator.commands = append(w.operator.commands, c) })
 	w.logf("$ bluegreen %s", strings.Join(args, " "))
@@ -33,7 +49,7 @@ func (w *world) startCommand(args ...string) *command {
 		terminal := &terminal{}
 		terminal.Store(&commandOutput{out, c})
 		defer terminal.Store(nil)
-		code := w.runCommand(c.ctx, terminal, append(args, "--nacos", c.link.address()))
+		code := w.runCommand(running, terminal, append(args, "--nacos", c.link.address()))
 		fmt.Fprintln(out, "exit code", code)
 		if isUsageError := code == 2; isUsageError {
 			w.judge.checkSetup(fmt.Errorf("invalid command line %q", args))

@@ -1,6 +1,7 @@
 package world
 
 import (
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -80,6 +81,12 @@ func eventKinds() map[string]eventKind {
 		"cut-runner":  {weight: 1, happen: (*world).cutRunners},
 		"run":         {weight: 2, isOrderly: true, happen: func(w *world, _ Event) { w.startCommand("run", channelName) }},
 
+		// DrawNight draws these.
+		"cancel":   {isOrderly: true, happen: (*world).cancelJob},
+		"shutdown": {isOrderly: true, happen: (*world).shutDown},
+		"rerun":    {isOrderly: true, happen: func(w *world, _ Event) { w.pipeline.enqueue("") }},
+		"commit":   {isOrderly: true, happen: func(w *world, _ Event) { w.pipeline.enqueue(fixVersion) }},
+
 		"rollback": {weight: 4, happen: func(w *world, _ Event) { w.rollBack() }},
 		"replace":  {weight: 2, happen: (*world).replaceRelease},
 		"pause":    {weight: 1, isOrderly: true, happen: typeCommands("pause", "resume")},
@@ -98,7 +105,9 @@ func (w *world) happen(e Event) {
 	if !kind.isOrderly {
 		w.judge.hasSeenFault.Store(true)
 	}
-	withLock(&w.judge.mu, func() { w.judge.moves.events = append(w.judge.moves.events, len(w.judge.moves.intervals)) })
+	if !slices.Contains(pipelineKinds, e.Kind) { // these change how users fare only through the runner
+		withLock(&w.judge.mu, func() { w.judge.moves.events = append(w.judge.moves.events, len(w.judge.moves.intervals)) })
+	}
 	kind.happen(w, e)
 }
 

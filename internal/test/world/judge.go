@@ -65,6 +65,7 @@ type judge struct {
 	evidence          evidence
 	moves             moveLog
 	ledger            ledger
+	night             nightLog
 }
 
 func (j *judge) init(w *world) {
@@ -122,6 +123,7 @@ func (j *judge) finish() (r Result) {
 	withLock(&j.findingsMu, func() { r.Broken, r.Notes = maps.Clone(j.broken), maps.Clone(j.notes) })
 	withLock(&w.schedule.mu, func() { r.Moments = maps.Clone(w.schedule.moments) })
 	withLock(&w.journal.mu, func() { r.Journal = w.journal.text.String() })
+	withLock(&w.pipeline.mu, func() { r.Jobs = slices.Clone(w.pipeline.jobs) })
 	r.Record = *w.record.Load()
 	return r
 }

@@ -128,11 +128,12 @@ func (j *judge) checkCause(rec *record.Record, c record.Change) {
 		j.checkCapacity()
 	}
 	switch {
-	case j.needsPersonByPlan():
+	case j.needsPersonByPlan(), isAbort && w.mayAcquit():
 	case by == ByQuestion && w.hasOnlyFailingCode():
 		j.misjudge(keptBadCode, "the release asks about code that fails each request: %v", c)
 	case isAbort && (w.hasOnlyOutsideEvent() || w.hasDecay() && !w.hasEvent("bad")):
 		j.misjudge(blamedCode, "%v", c)
+	case w.DeclaresNothing && strings.Contains(c.Why.String(), " untried"): // the plan causes that question
 	case w.hasOnlyOutsideEvent():
 		j.misjudge(neededPerson, "%v", c)
 		if strings.Contains(c.Why.String(), "add capacity") && !j.hasSeenOverload {

@@ -37,6 +37,12 @@ var maxRates = map[string]float64{
 	"excused: no baseline shows the harm":             0.02,
 	lackedOwnColor:                                    0.02,
 
+	// Only nights without a person have these.
+	leftByKill:        0.12,
+	leftByNacos:       0.08,
+	leftForUsers:      0.08,
+	failedTrialInVain: 0.005,
+
 	notCompleted: 0.5, // events and bad code end about a third of the releases
 }
 
@@ -62,7 +68,7 @@ func (c *Counts) Add(r Result) {
 	for kind := range r.Notes {
 		c.byKind[kind]++
 	}
-	if r.Record.State.Status != record.Completed {
+	if r.Record.State.Status != record.Completed && len(r.Jobs) == 0 { // most pipelines are cancelled, or have bad code
 		c.byKind[notCompleted]++
 	}
 }

@@ -15,9 +15,9 @@ const busyCalls = 200
 
 // evidence is what the present release has shown of its new code. The lock of the judge guards it.
 type evidence struct {
-	hasWorked map[string]bool // on blue, by service
-	oldCalls  int             // while both colours had a share in the ramp
-	hasWord   bool            // a person has let the release continue
+	hasWorked map[string]string // the last version that has worked on blue, by service; also in a replaced release
+	oldCalls  int               // while both colours had a share in the ramp
+	hasWord   bool              // a person has let the release continue
 	// unprotectedSince is when bad code began to harm requests in the open question while the old code stood idle.
 	unprotectedSince time.Time
 	unprotectedHarm  int
@@ -29,7 +29,9 @@ func (j *judge) trackEvidence(rec *record.Record, c record.Change) {
 	defer j.mu.Unlock()
 	switch c.Input {
 	case "begin":
-		j.evidence = evidence{}
+		if j.evidence = (evidence{hasWorked: j.evidence.hasWorked}); rec.Replaces == nil {
+			j.evidence.hasWorked = nil
+		}
 	case record.Continue, record.Override:
 		j.evidence.hasWord = true
 	}
@@ -45,9 +47,9 @@ func (j *judge) countEvidence(kind string, p *process) {
 	case rec.ParsedPlan() == nil, !rec.State.Deployed:
 	case p.host.color == sdk.Blue:
 		if e.hasWorked == nil {
-			e.hasWorked = map[string]bool{}
+			e.hasWorked = map[string]string{}
 		}
-		e.hasWorked[p.host.service] = true
+		e.hasWorked[p.host.service] = j.world.label(p.host.service, p.version)
 	case kind == "call" && rec.Step().Phase == plan.Ramping && j.world.rules.Load().Share.Blue > 0:
 		e.oldCalls++
 	}
@@ -82,7 +84,7 @@ func (j *judge) checkTrials() {
 	if !isMovingForward(rec, plan.Redeploying) || j.evidence.hasWord {
 		return
 	}
-	if isUrgent := rec.Replaces != nil || rec.Facts.IsRevert || len(rec.Facts.Down) > 0; isUrgent {
+	if isUrgent := rec.Facts.IsRevert || len(rec.Facts.Down) > 0; isUrgent {
 		return
 	}
 	p := rec.ParsedPlan()
@@ -91,7 +93,7 @@ func (j *judge) checkTrials() {
 	}
 	for service, version := range p.Deploy.Versions {
 		isDeclared := slices.Contains(p.Health().Expect, service+" untried")
-		if version != rec.Facts.Before[service] && !isDeclared && !j.evidence.hasWorked[service] {
+		if version != rec.Facts.Before[service] && !isDeclared && j.evidence.hasWorked[service] != version {
 			j.breaks(proven, "the old code of %s is replaced, and its new code has done no work", service)
 		}
 	}

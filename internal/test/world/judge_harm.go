@@ -44,13 +44,15 @@ func (s Stopper) String() string {
 // stopperOf returns the cause of the stop that a change begins, or [ByNobody].
 func stopperOf(state record.State, c record.Change) Stopper {
 	switch {
+	case c.IsOwnRollback():
+		return ByNobody
 	case c.Input == record.Abort, c.Input == record.Rollback:
 		return ByOperator
 	case state.IsAsking && c.Event.Cause == "processes":
 		return ByVerdict
 	case state.IsAsking:
 		return ByQuestion
-	case c.Input == record.GateBad && c.Status == record.Aborting:
+	case c.Input == record.GateBad && (c.Status == record.Aborting || c.IsRollback):
 		return ByVerdict
 	case c.Input == record.GateBad && !strings.HasPrefix(c.Why.String(), "gate "):
 		return ByBaseline

@@ -57,6 +57,8 @@ func sumOf(intervals []interval, colors ...sdk.Color) (sum served) {
 type move struct {
 	from  sdk.PerColor[int]
 	first int // the index of the interval in which it began
+	// isWayBack means that the old code gets users after a suspension or an abort. That needs no runner once it is published.
+	isWayBack bool
 }
 
 // moveLog is the judge's memory of the runner's moves. The lock of the judge guards it.
@@ -99,13 +101,23 @@ func (j *judge) trackMoves(rec *record.Record, c record.Change) {
 	l := &j.moves
 	isByOperator := slices.Contains(record.OperatorInputs, c.Input)
 	hasWitnessOpened := l.hasWitness && c.Input == record.Done && c.Step == "open green"
+	hasReturned := j.isUnaskedRollback(rec) && c.Input == record.Done && c.Step == "open "+rec.First().String()
+	if l.present != nil && l.present.isWayBack {
+		isGoingBack := rec.State.IsRollback() || rec.IsSuspended()
+		if isGoingBack && !hasReturned && (!isByOperator || j.world.Pipeline) {
+			return
+		}
+		l.present = nil
+	}
 	switch {
+	case c.Input == record.Suspend, hasReturned:
+		l.present = &move{from: j.world.rules.Load().Share, first: len(l.intervals) - 1, isWayBack: true}
 	case c.Input == record.Witness: // judge_witness.go judges its deployment
 		l.present = nil
 		l.hasWitness = true
 		j.markWitness()
 	case hasWitnessOpened && rec.Code.Green.Runs == record.OldCode, c.Event.Kind == "move" && l.present == nil:
-		l.present = &move{j.world.rules.Load().Share, len(l.intervals) - 1}
+		l.present = &move{from: j.world.rules.Load().Share, first: len(l.intervals) - 1}
 	case isByOperator, hasWitnessOpened, c.Status == record.Aborting, c.Input == "begin":
 		l.present = nil
 		l.hasWitness = false
@@ -114,6 +126,12 @@ func (j *judge) trackMoves(rec *record.Record, c record.Change) {
 	case l.hasWitness && isLeftDead:
 		j.breaks(revived, "the release has stopped, and the witness has left green dead: %v", c)
 	}
+}
+
+// isUnaskedRollback reports whether a program rolls back after an abort by a gate, or after a job that was cut short.
+func (j *judge) isUnaskedRollback(rec *record.Record) bool {
+	hasFailed := slices.ContainsFunc(rec.Log, func(c record.Change) bool { return c.Input == record.Fail })
+	return rec.HasOwnRollback() || j.world.Pipeline && rec.State.IsRollback() && !hasFailed && rec.WitnessChange() < 0
 }
 
 // watchMoves judges the present move after each interval.
@@ -129,7 +147,7 @@ func (j *judge) watchMoves() {
 			if l.deadFor > deadLimit {
 				j.breaks(revived, "the witness has left green dead for %v, although the new code could run", l.deadFor)
 			}
-			if !canAct && l.present != nil {
+			if !canAct && l.present != nil && !l.present.isWayBack {
 				l.present.first = len(l.intervals)
 			}
 			j.checkMove()
@@ -175,7 +193,7 @@ func (j *judge) checkMove() {
 	}
 	last := l.intervals[len(l.intervals)-count:]
 	earliest := max(0, l.present.first-before)
-	if share.Of(loser) == 0 && l.lastEvent() >= earliest { // nothing tells the event from the move
+	if (share.Of(loser) == 0 || l.present.isWayBack) && l.lastEvent() >= earliest { // nothing tells the event from the move
 		return
 	}
 	without := sumOf(l.intervals[earliest : l.present.first+1])

@@ -1,6 +1,7 @@
 package world
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -31,8 +32,14 @@ func (j *judge) onChange(rec *record.Record, c record.Change) {
 	if c.Status == record.Aborting || rec.State.IsRollback() {
 		j.hasTurnedBack.Store(true)
 	}
+	if c.Status == record.Aborted {
+		withLock(&j.mu, func() { j.counts.Abort = cmp.Or(j.counts.Abort, rec.State) })
+	}
 	if j.world.Train > 0 {
 		j.trackWishes(rec, c)
+	}
+	if j.world.Pipeline {
+		j.trackNight(rec, c)
 	}
 	j.trackStops(rec, c)
 	j.trackEvidence(rec, c)
@@ -45,6 +52,7 @@ func (j *judge) onChange(rec *record.Record, c record.Change) {
 		j.checkHarmAtCompletion()
 		j.checkWorkAtCompletion()
 	case !j.hasGoodCode():
+	case c.Input == record.Suspend, c.Event.Kind == "unanswered": // both follow a stop that is judged already
 	case c.Status == record.Failed && changes[j.world.Differs].isRefused && asksForMigration(c.Why.String()):
 	case c.Status == record.Failed && !rec.State.Deployed && j.world.Gate == gateBehindLock:
 	case c.Input == record.GateBad && c.Status == record.Aborting:

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"maps"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -108,7 +107,7 @@ func (j *judge) onBegin(rec *record.Record) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	for _, lines := range v.plans {
-		if strings.Contains(rec.Plan, w.versionsField(lines)) {
+		if maps.Equal(rec.ParsedPlan().Deploy.Versions, w.labels(lines)) {
 			v.listed = lines
 		}
 	}
@@ -178,7 +177,7 @@ func (j *judge) checkFinalVersions(state record.State) {
 	}
 	last := w.wishes.lastPlan()
 	for service, code := range last {
-		isAbandoned := state.Status != record.Completed || w.wishes.isPatched(service)
+		isAbandoned := state.Status != record.Completed || w.wishes.isPatched(service) || j.night.isLastPlanCancelled
 		if !isAbandoned && w.wishes.finalCode(service, state.Status) != code {
 			j.breaks(exact, "the last plan was not applied: %s", w.versionsField(last))
 		}

@@ -55,6 +55,10 @@ func (w *world) release() {
 		w.followAdvice()
 		return
 	}
+	if w.Pipeline {
+		w.runPipeline()
+		return
+	}
 	o := &w.operator
 	apply := []string{"apply", w.writePlan(newVersion)}
 	if w.FailsFast {
@@ -65,7 +69,7 @@ func (w *world) release() {
 	revision, since, lastWithoutQuestion := int64(0), time.Now(), time.Now()
 	for ; w.elapsed() < releaseLimit; time.Sleep(time.Second) {
 		rec := w.record.Load()
-		if w.hasReached(w.Until) || w.Unattended && (rec.State.Over() || needsPerson(rec.State.Status)) {
+		if w.hasReached(w.Until) || w.Unattended && (rec.State.Over() || w.awaitsPerson(rec)) {
 			return
 		}
 		if !rec.State.IsAsking {
@@ -103,6 +107,12 @@ func lastLoggedRevision(rec *record.Record) int64 {
 
 func needsPerson(s record.Status) bool {
 	return slices.Contains([]record.Status{record.Waiting, record.Failed, record.Aborted}, s)
+}
+
+// awaitsPerson reports whether a release has stopped. A runner that rolls back by itself passes the status aborted.
+func (w *world) awaitsPerson(rec *record.Record) bool {
+	isPassing := rec.State.Status == record.Aborted && w.Train > 0 && time.Since(rec.Since) < reactionTime
+	return needsPerson(rec.State.Status) && !isPassing
 }
 
 func (o *operator) isDone(rec *record.Record) bool {
@@ -200,8 +210,7 @@ func (w *world) zeroAndLift(e Event) {
 
 func (w *world) killRunners(e Event) {
 	for _, c := range w.running(runnerCommands...) {
-		c.link.kill()
-		c.exit()
+		c.kill()
 	}
 	w.raiseFor(&w.operator.absences, e.For)
 }

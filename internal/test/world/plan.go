@@ -28,7 +28,9 @@ func (w *world) writePlan(version string) string {
 	if w.Deploy == deployInBatches {
 		deploy = append(deploy, "batches: {}")
 	}
-	if w.Train > 0 {
+	if w.Pipeline { // its jobs set the versions
+		lines = append(lines, fmt.Sprintf("waits: {answer: %v}", answerTime))
+	} else if w.Train > 0 {
 		deploy = append(deploy, w.versionsField(w.wishes.lastPlan()))
 	}
 	if w.Application != nil {
@@ -42,6 +44,9 @@ func (w *world) writePlan(version string) string {
 	}
 	if rare := w.rareServices(); len(rare) > 0 && !w.DeclaresNothing {
 		lines = append(lines, "gates: [{name: health, health: {expect: ["+strings.Join(rare, " untried, ")+" untried]}}]")
+	}
+	if w.KeepsAborted {
+		lines = append(lines, "keepAborted: true")
 	}
 	if w.RecordsViews {
 		lines = append(lines, "notify: [{url: http://"+chatHost+"/, format: json}]")

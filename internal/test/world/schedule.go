@@ -6,8 +6,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"go.yaml.in/yaml/v3"
-
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
 	"github.com/bluegreen-go/bluegreen/internal/wait/pause"
@@ -23,6 +21,7 @@ var (
 	otherMoments = []string{
 		"restore-blue", "restore-green", "idle", "holding", "waiting", "paused", "failed", "aborting", "aborted", "given-up",
 		"load-test", "last-watch", "serve-" + newVersion, "serve-" + fixVersion, "replace", "accept-fix",
+		"trial", "returned", "job-end",
 	}
 )
 
@@ -68,8 +67,10 @@ func (w *world) hasReached(moment string) bool {
 func (w *world) onPublish(dataID, content string) {
 	switch dataID {
 	case catalog.Release + channelName:
-		rec := &record.Record{}
-		w.judge.checkSetup(yaml.Unmarshal([]byte(content), rec))
+		rec, err := record.Parse(channelName, content)
+		if w.judge.checkSetup(err); err != nil {
+			return
+		}
 		if before := w.record.Swap(rec); len(rec.Log) > 0 && rec.Log[len(rec.Log)-1].Revision > before.Revision {
 			change := rec.Log[len(rec.Log)-1]
 			w.logf("RELEASE %d: %v", rec.Revision, change)
@@ -106,6 +107,12 @@ func (w *world) reachMomentsOfRules(before, now *sdk.Channel) {
 	}
 	if now.Share.Green == now.Share.Blue && w.hasReached("open-green") {
 		w.reach("last-watch")
+	}
+	if rec := w.record.Load(); w.judge.isUnaskedRollback(rec) && rec.State.ReturnsFirstColor() && now.Share.Of(rec.First()) > 0 {
+		w.reach("trial")
+		if now.Share.Blue == now.Share.Green {
+			w.reach("returned")
+		}
 	}
 	for _, color := range sdk.Colors {
 		if now.Share.Of(color) == 0 {

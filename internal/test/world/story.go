@@ -35,6 +35,10 @@ type Story struct {
 	// Unattended means that no operator reacts. The story ends when the release is over or needs a person.
 	Unattended bool
 	FailsFast  bool // the first apply has --fail-fast
+	// Pipeline means that no person takes part, and the jobs of a CI system release a train: see pipeline.go.
+	Pipeline bool
+	// KeepsAborted adds keepAborted: true to the plan. A train then waits for an operator after an abort, as other stories do.
+	KeepsAborted bool
 	// ForbidsWitness leaves verify: {witness: true} out of the plan.
 	ForbidsWitness bool
 	// DeclaresNothing means that the plan of a train does not declare its rare services as untried.
@@ -86,6 +90,8 @@ type Event struct {
 	//   - load-test, when green first gets more than its half, and last-watch, when it has its half back;
 	//   - serve-v2 or serve-v3, the first call of the new code or of its fix, and replace, the apply of that fix;
 	//   - accept-fix, when the fix first waits for an operator;
+	//   - trial, when a colour first has a share in a rollback without a person, and returned, when it has its half;
+	//   - job-end, when the first job of a pipeline has ended;
 	//   - a status of the release, such as aborting or completed.
 	At    string
 	Delay time.Duration
@@ -121,6 +127,7 @@ func (s *Story) settings() []setting {
 		newSetting("hedge", &s.Hedge, time.ParseDuration), newSetting("runner-clock", &s.RunnerClock, time.ParseDuration),
 		newSetting("no-witness", &s.ForbidsWitness, strconv.ParseBool),
 		newSetting("undeclared", &s.DeclaresNothing, strconv.ParseBool),
+		newSetting("keep-aborted", &s.KeepsAborted, strconv.ParseBool), newSetting("pipeline", &s.Pipeline, strconv.ParseBool),
 		newSetting("rule", &s.Rule, word), newSetting("unanswered", &s.IgnoresQuestions, time.ParseDuration),
 		{"work", strings.Join(s.Work, ","), func(text string) error { s.Work = strings.Split(text, ","); return nil }},
 	}
@@ -177,7 +184,7 @@ func (s Story) validate() error {
 	if s.Deploy == deployNothing && s.Differs != "" {
 		problems = append(problems, errors.New("story: differs needs a deployment"))
 	}
-	problems = append(problems, checkOneOf("difference", s.Differs, sortedKeys(changes)), s.validateGuarded(), s.validateTrain())
+	problems = append(problems, checkOneOf("difference", s.Differs, sortedKeys(changes)), s.validateGuarded(), s.validateTrain(), s.validatePipeline())
 	if s.Feed != "" || s.hasEvent("burst") {
 		problems = append(problems, checkOneOf("feed", s.Feed, []string{feedSteady, feedBacklog, feedHeavy, feedRare}))
 	}

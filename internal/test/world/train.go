@@ -157,6 +157,15 @@ func (s *Story) changesFirst(service string) bool {
 	return service != "pay" && tailNumber(service)%2 == 0
 }
 
+// labels returns the version for the code of each service.
+func (s *Story) labels(lines map[string]string) map[string]string {
+	versions := map[string]string{}
+	for service, code := range lines {
+		versions[service] = s.label(service, code)
+	}
+	return versions
+}
+
 // versionsField returns the field deploy.versions for the code of each service.
 func (s *Story) versionsField(lines map[string]string) string {
 	var entries []string
@@ -272,5 +281,6 @@ func DrawTrain(seed uint64) Story {
 		s.Events, s.Ramp = nil, "short"
 		add("spoil", oneOf(r, tailName(1), "pay"), "start", 0)
 	}
+	s.KeepsAborted = r.IntN(2) == 0
 	return s
 }

@@ -41,6 +41,7 @@ type Command func(ctx context.Context, out io.Writer, args []string) int
 // Result is what has happened in a story. Its times count from the start of apply.
 type Result struct {
 	Record   record.Record            // the release at the end
+	Abort    record.State             // when it first had the status aborted; zero: never
 	Moments  map[string]time.Duration // when each moment came first, see [Event.At]
 	Requests int                      // of users
 	Exports  int                      // requests for the slow route
@@ -65,6 +66,8 @@ type Result struct {
 	Footprints []Footprint // after each of [Story.Repeats] releases
 
 	Audit Audit // only of an [Application]
+
+	Jobs []Job // of a pipeline
 
 	Deployments []Deployment
 	FirstHarm   time.Duration // by the event bad; 0: never
@@ -93,6 +96,7 @@ type world struct {
 	fleet     fleet
 	deployer  deployer
 	operator  operator
+	pipeline  pipeline
 	schedule  schedule
 	outside   outside
 	decay     decay

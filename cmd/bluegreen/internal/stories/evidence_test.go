@@ -52,7 +52,7 @@ func TestOpenQuestionStillAbortsBadCode(t *testing.T) {
 	s := parse(t, "train=5 processes=1 rate=10 undeclared=true unanswered=10m bad:stock-fails@waiting+20s")
 	s.Plan, s.Until = "ramp: {steps: [50], maxHold: 1m}", "aborted"
 	r := tell(t, s, 1)
-	if lasted := r.Moments["aborted"] - r.FirstHarm; r.StoppedBy != world.ByQuestion || r.Record.State.Status != record.Aborted || lasted > 2*time.Minute {
+	if lasted := r.Moments["aborted"] - r.FirstHarm; r.StoppedBy != world.ByQuestion || endOf(r).Status != record.Aborted || lasted > 2*time.Minute {
 		t.Errorf("got %+v after %v of harm, first stopped by %v; want a question, and an abort within two minutes", r.Record.State, lasted, r.StoppedBy)
 	}
 }

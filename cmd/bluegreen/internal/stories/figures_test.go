@@ -111,7 +111,7 @@ func (f *figures) add(r world.Result, took time.Duration) {
 	if f.ends == nil {
 		f.ends = map[record.Status]int{}
 	}
-	f.ends[r.Record.State.Status]++
+	f.ends[endOf(r).Status]++
 	f.harms = append(f.harms, r.Harmed)
 	f.times = append(f.times, took)
 	if r.Record.State.Status == record.Completed && r.FirstHarm > 0 {
@@ -141,7 +141,15 @@ func (f *figures) String() string {
 
 func median[T cmp.Ordered](values []T) T { return slices.Sorted(slices.Values(values))[len(values)/2] }
 
-func timeUntilEnd(r world.Result) time.Duration { return r.Moments[string(r.Record.State.Status)] }
+// endOf returns the state in which a release has ended or stopped. For one that has rolled back by itself, that is its abort.
+func endOf(r world.Result) record.State {
+	if r.Record.HasOwnRollback() {
+		return r.Abort
+	}
+	return r.Record.State
+}
+
+func timeUntilEnd(r world.Result) time.Duration { return r.Moments[string(endOf(r).Status)] }
 
 func (row figureRow) parse(t *testing.T) world.Story {
 	s := parse(t, "services=1 rate=40 errors=0.1 ramp=production "+row.story)

@@ -25,6 +25,9 @@ func TestRandomStories(t *testing.T) { tellRandomStories(t, world.Draw, *countFl
 // TestRandomTrains has fewer stories, because each has many services and several releases.
 func TestRandomTrains(t *testing.T) { tellRandomStories(t, world.DrawTrain, *countFlag/5) }
 
+// TestRandomNights also runs a few stories without the flag -n.
+func TestRandomNights(t *testing.T) { tellRandomStories(t, world.DrawNight, cmp.Or(*countFlag/5, 4)) }
+
 func tellRandomStories(t *testing.T, draw func(seed uint64) world.Story, count uint64) {
 	if count == 0 {
 		t.Skip("run make world")

@@ -57,7 +57,7 @@ func momentsAround(fault string) []string {
 func runTrain(t *testing.T, row string, s world.Story, seed uint64) world.Result {
 	r := tellInSeries(t, world.Run, s, seed)
 	fmt.Printf("%s, seed %d: %s after %v, %d deployments, %d bad requests, %v on bad code: %.200s [%v]\n", row, seed, r.Record.State.Status,
-		timeUntilEnd(r).Round(time.Second), len(r.Deployments), r.Harmed, timeToLeave(r), r.Record.State.Why, s)
+		timeUntilEnd(r).Round(time.Second), len(r.Deployments), r.Harmed, timeToLeave(r), endOf(r).Why, s)
 	return r
 }
 
@@ -106,7 +106,7 @@ func measureBadTrains(t *testing.T, seeds []uint64) {
 		service := pick(rand.New(rand.NewPCG(seed, 5)), "order", "stock")
 		fault := fmt.Sprintf("bad:%s-fails@%s", service, moment)
 		r := runTrain(t, "bad", withBystanders(t, fault, seed, momentsAround(moment)...), seed)
-		if got := r.Record.State; got.Status != record.Aborted || !strings.Contains(got.Why, "worse: "+service) || timeToLeave(r) > world.RecoveryLimit {
+		if got := endOf(r); got.Status != record.Aborted || !strings.Contains(got.Why, "worse: "+service) || timeToLeave(r) > world.RecoveryLimit {
 			t.Errorf("seed %d: got %+v after %v, want an abort within %v that names %s", seed, got, timeToLeave(r), world.RecoveryLimit, service)
 		}
 		control, hasRun := controls[fault]
@@ -131,7 +131,7 @@ func measureBrokenNeighbors(t *testing.T, seeds []uint64) {
 	for _, seed := range seeds {
 		moment, _ := take(seed, world.Phases()...)
 		neighbor := pick(rand.New(rand.NewPCG(seed, 6)), "tail01", "pay")
-		ends[runTrain(t, "neighbour", withBystanders(t, "spoil:"+neighbor+"@"+moment, seed, momentsAround(moment)...), seed).Record.State.Status]++
+		ends[endOf(runTrain(t, "neighbour", withBystanders(t, "spoil:"+neighbor+"@"+moment, seed, momentsAround(moment)...), seed)).Status]++
 	}
 	fmt.Printf("neighbour: %v\n", ends)
 	if ends[record.Completed] > 0 {
