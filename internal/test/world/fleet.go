@@ -99,7 +99,7 @@ func (w *world) addHost(g group) *host {
 func (w *world) supervise(h *host) {
 	for pause.For(w.ctx, w.random.between(500*ms, 3*time.Second)) && !h.isRemoved.Load() {
 		version := h.installed.Load().(string)
-		if version != oldVersion && w.Shop != nil && !pause.For(w.ctx, w.Shop.startTime(h.service)) {
+		if w.elapsed() > 0 && w.Shop != nil && !pause.For(w.ctx, w.Shop.startTime(h.service)) {
 			return
 		}
 		if w.canStart(h, version) {

@@ -66,9 +66,9 @@ func TestTrainPace(t *testing.T) {
 	t.Run("good-32", func(t *testing.T) { measureGoodShop(t, shopServices, 13*time.Minute) })
 	t.Run("good-100", func(t *testing.T) { measureGoodShop(t, 100, 14*time.Minute+30*time.Second) })
 	t.Run("hotfix", func(t *testing.T) { measureHotfix(t, 270*time.Second) })
-	t.Run("bad-catalog", func(t *testing.T) { measureBadService(t, "catalog", 20, 0) })  // 19 calls a second
-	t.Run("bad-voucher", func(t *testing.T) { measureBadService(t, "voucher", 24, 0) })  // 0.7
-	t.Run("bad-wallet", func(t *testing.T) { measureBadService(t, "wallet", 12, 0.05) }) // 0.1, see docs/performance.md
+	t.Run("bad-catalog", func(t *testing.T) { measureReturn(t, measureBadService(t, "catalog", 20, 0)) }) // 19 calls a second
+	t.Run("bad-voucher", func(t *testing.T) { measureBadService(t, "voucher", 24, 0) })                   // 0.7
+	t.Run("bad-wallet", func(t *testing.T) { measureBadService(t, "wallet", 12, 0.05) })                  // 0.1, see docs/performance.md
 }
 
 func measureGoodShop(t *testing.T, services int, limit time.Duration) {
@@ -140,14 +140,15 @@ func measureHotfix(t *testing.T, limit time.Duration) {
 }
 
 // measureBadService limits the median of the failed requests, and the part of the releases that pass.
-func measureBadService(t *testing.T, service string, maxHarmed int, missRate float64) {
+func measureBadService(t *testing.T, service string, maxHarmed int, missRate float64) []world.Result {
 	s := newShop(t, shopServices, "", service)
 	s.Until = "deploy-green"
 	var all figures
 	missed := 0
-	for _, r := range runTrains(t, "bad-"+service, s) {
+	trains := runTrains(t, "bad-"+service, s)
+	for _, r := range trains {
 		all.add(r, timeUntilEnd(r))
-		got := r.Record.State
+		got := endOf(r)
 		if isStopped := got.Status == record.Aborted || got.IsAsking; !isStopped || !strings.Contains(got.Why, service) {
 			t.Logf("no stop that names %s while the old code runs: %+v", service, got)
 			missed++
@@ -156,5 +157,19 @@ func measureBadService(t *testing.T, service string, maxHarmed int, missRate flo
 	t.Logf("completed | aborted | asked | bad requests | time: %v", &all)
 	if limit := world.CountLimit(all.runs(), missRate); missed > limit || median(all.harms) > maxHarmed {
 		t.Errorf("got %d releases without a stop and a median of %d bad requests, want at most %d and %d", missed, median(all.harms), limit, maxHarmed)
+	}
+	return trains
+}
+
+// measureReturn limits the times from the decision of the gate until the drained colour has requests again, until it has its
+// half, and until the rollback ends. They include the start of the slowest process, which takes 40 s.
+func measureReturn(t *testing.T, trains []world.Result) {
+	for _, aim := range []struct {
+		moment string
+		limit  time.Duration
+	}{{"trial", 65 * time.Second}, {"returned", 85 * time.Second}, {"given-up", 2 * time.Minute}} {
+		if got := medianBetween(t, trains, "aborting", aim.moment); got > aim.limit {
+			t.Errorf("got %v until the moment %s, want at most %v", got, aim.moment, aim.limit)
+		}
 	}
 }
