@@ -125,7 +125,7 @@ func TestStoredDataWithALaterPlanGoesOnlyBack(t *testing.T) {
 			r["plan"] = strings.Replace(r["plan"].(string), "verify: {", "verify: {quorum: 2, ", 1)
 		},
 		"gates[0].lag":    func(r map[string]any) { r["plan"] = r["plan"].(string) + "gates: [{name: kafka, lag: {max: 5}}]\n" },
-		"keepAborted":     func(r map[string]any) { r["planSupplement"].(map[string]any)["keepAborted"] = true },
+		"keepWarm":        func(r map[string]any) { r["planSupplement"].(map[string]any)["keepWarm"] = true },
 		"bluegreen/v1.27": func(r map[string]any) { r["apiVersion"] = "bluegreen/v1.27" },
 	} {
 		t.Run(field, func(t *testing.T) {
