@@ -130,8 +130,8 @@ type Waits struct {
 	Quiet         time.Duration `yaml:"quiet,omitempty" json:"quiet,omitempty"`
 	Linger        time.Duration `yaml:"linger,omitempty" json:"linger,omitempty"`
 	AbortLimit    time.Duration `yaml:"abortLimit,omitempty" json:"abortLimit,omitempty"`
-	// Answer is how long a question of the gate with [Health] waits for an operator. The step then fails, and the
-	// traffic stays where it is. It does not apply to manual steps; 0: no limit.
+	// Answer is how long a question of the gate with [Health] waits for an operator. The step then fails, and unaccepted
+	// code loses its share. It does not apply to manual steps; 0: no limit.
 	Answer time.Duration `yaml:"answer,omitempty" json:"answer,omitempty"`
 }
 

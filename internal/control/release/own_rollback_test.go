@@ -151,6 +151,8 @@ func TestAbortByAnOperatorIsNotRolledBack(t *testing.T) {
 		w.submitAndRun(record.Abort, record.Aborted)
 		if rec := w.continueAlone(); rec.State.Status != record.Aborted {
 			t.Errorf("got %+v, want the release to stay aborted", rec.State)
+		} else {
+			wantText(t, rec.FixFlags(), `^--set order=VERSION --set payment=VERSION$`)
 		}
 	})
 }

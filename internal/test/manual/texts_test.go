@@ -143,7 +143,7 @@ var sections = []section{
 		"clientTimeout": {"longest time that a caller waits for an answer; if unset, longer timeouts that callers report count too, up to 20s", store.DefaultClientTimeout, "3s", nil},
 		"quiet":         {"how long nothing may start before a colour is certified", "10s if callers may not report", "10s", nil},
 		"linger":        {"how long a colour without a share keeps consuming messages", "0s", "5s", nil},
-		"answer":        {"how long a question of the health gate waits for an operator before the step fails; manual steps always wait", "no limit", "15m", nil},
+		"answer":        {"how long a question of the health gate waits for an operator before the step fails, and the old code gets all traffic; manual steps always wait", "no limit", "15m", nil},
 		"abortLimit":    {"how long aborted code may finish its work", store.DefaultAbortLimit, "30s", nil},
 	}},
 	{"Caps", "", reflect.TypeFor[plan.Caps](), map[string]fieldDoc{

@@ -129,8 +129,13 @@ func (r *Record) timeBeforeReturn() response.Span {
 const versionPlaceholder = "VERSION"
 
 // FixFlags returns the flags of apply that release all services of this release again, with a placeholder for each version
-// that a gate has rejected.
-func (r *Record) FixFlags() string { return r.setFlags(r.RejectedVersions()) }
+// that a gate has rejected. After the abort of an operator, any version may be the bad one.
+func (r *Record) FixFlags() string {
+	if r.Conviction() == "" && !r.HasOwnRollback() {
+		return r.setFlags(r.plan.Deploy.Versions)
+	}
+	return r.setFlags(r.RejectedVersions())
+}
 
 // RepeatFlags returns the flags of apply that release the same versions again.
 func (r *Record) RepeatFlags() string { return r.setFlags(nil) + " --allow-aborted" }
