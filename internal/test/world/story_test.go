@@ -9,7 +9,7 @@ import (
 func TestTextRepeatsEachDrawnStory(t *testing.T) {
 	undrawn := eventKinds()
 	for seed := range uint64(1000) {
-		for _, want := range []Story{Draw(seed), DrawTrain(seed)} {
+		for _, want := range []Story{Draw(seed), DrawTrain(seed), DrawNight(seed)} {
 			if got, err := Parse(want.String()); err != nil || !reflect.DeepEqual(got, want) {
 				t.Fatalf("seed %d: got %v, %v; want %v", seed, got, err, want)
 			}
