@@ -148,15 +148,20 @@ func (b *metricList) addColorMetrics(ch *sdk.Channel, reports []sdk.Report) {
 	}
 }
 
+// statusForAlerts returns the status of a release. The rollback after an abort by a gate counts as a part of that abort, which
+// alone is too short for a scrape.
+func statusForAlerts(r *record.Record) record.Status {
+	if r.State.Status == record.Running && r.IsInOwnRollback() && r.HasOwnRollback() {
+		return record.Aborting
+	}
+	return r.State.Status
+}
+
 // addReleaseMetrics adds the progress of a release.
 func (b *metricList) addReleaseMetrics(r *record.Record) {
 	step, steps := r.Step(), r.Machine().Steps(r.State)
 	b.add(releaseInfo, 1, r.Channel, r.Release(), string(step.Phase), step.String())
-	state := r.State.Status
-	if state == record.Running && r.IsInOwnRollback() { // the abort alone is too short for a scrape
-		state = record.Aborting
-	}
-	b.addEnum(releaseStatus, string(state), releaseStatuses, r.Channel)
+	b.addEnum(releaseStatus, string(statusForAlerts(r)), releaseStatuses, r.Channel)
 	b.add(releaseStatusTimestamp, unixSeconds(r.Since), r.Channel)
 	b.add(releaseCurrentStep, float64(min(r.State.At+1, len(steps))), r.Channel)
 	b.add(releaseStepCount, float64(len(steps)), r.Channel)
