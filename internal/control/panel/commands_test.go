@@ -137,7 +137,7 @@ func TestPanelHandsARollbackOverToALivingRunner(t *testing.T) {
 // completeWithScript runs a release whose plan has a command in another process.
 func (e *testPanel) completeWithScript() {
 	r := release.NewRunner(e.store, release.WithDeployer(reportingDeployer{e}), release.WithFailFast(true))
-	_, err := r.Begin(e.t.Context(), scriptForAllMembers+"ramp: {steps: []}\ngates: [{name: headroom, headroom: {off: true}}, {name: split, split: {off: true}}]\n")
+	_, err := r.Begin(e.t.Context(), scriptForAllMembers+"ramp: {steps: []}\n")
 	if err == nil {
 		_, err = r.Run(e.t.Context(), "checkout")
 	}
