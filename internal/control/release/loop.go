@@ -69,8 +69,8 @@ func (r *Runner) newSession(channel string) *session {
 }
 
 // Run executes the channel's release until it is over. After an abort by a gate, it rolls back if the plan allows that.
-// Where a decision is needed, it waits for an operator. To stop it, cancel ctx. A later call, in this process or another one, continues at the
-// same place. The error wraps [sdk.ErrConflict] if another release replaces this one.
+// Where a decision is needed, it waits for an operator. To stop it, cancel ctx. A later call, in this process or another
+// one, continues at the same place. The error wraps [sdk.ErrConflict] if another release replaces this one.
 //
 // If a controller runs the release, Run only reports its changes: see [WithController].
 func (r *Runner) Run(ctx context.Context, channel string) (*record.Record, error) {

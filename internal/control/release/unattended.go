@@ -159,11 +159,10 @@ func (r *Runner) AnnounceInterruption(ctx context.Context, channel string) strin
 	if hasRunner, _ := r.HasRunner(ctx, rec); hasRunner || r.isRunByController(rec) { // after an error, a needless message is better than none
 		return fmt.Sprintf("%s; %s\nanother process continues the release", state, traffic)
 	}
+	why, warning := "the last runner was interrupted: no process runs the release, so nothing watches the traffic", "nothing watches the traffic now\n"
 	if in.Status != nil && rec.IsSuspended() && !rec.HasNewCodeWork(in.Status.Channel) {
-		r.newNotifier(r.client()).Unattended(rec, "the last runner was interrupted, and has given all requests to the old code; "+traffic, t, interruptionTimeout)
-		return fmt.Sprintf("%s; %s\nnext: %s", state, traffic, t.Next.Text(channel))
+		why, warning = "the last runner was interrupted, and has given all requests to the old code", ""
 	}
-	const danger = "no process runs the release, so nothing watches the traffic"
-	r.newNotifier(r.client()).Unattended(rec, "the last runner was interrupted: "+danger+"; "+traffic, t, interruptionTimeout)
-	return fmt.Sprintf("%s; %s\nnothing watches the traffic now\nnext: %s", state, traffic, t.Next.Text(channel))
+	r.newNotifier(r.client()).Unattended(rec, why+"; "+traffic, t, interruptionTimeout)
+	return fmt.Sprintf("%s; %s\n%snext: %s", state, traffic, warning, t.Next.Text(channel))
 }

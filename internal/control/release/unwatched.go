@@ -3,6 +3,7 @@ package release
 import (
 	"context"
 	"errors"
+	"fmt"
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/control/fleet/counts"
@@ -113,7 +114,7 @@ func (s *session) suspend(ctx context.Context, rec *record.Record, limit time.Du
 // reportFailedSuspension tells people of an error, which may be nil. After a conflict, another process is in charge.
 func (s *session) reportFailedSuspension(rec *record.Record, err error) {
 	if err != nil && !errors.Is(err, sdk.ErrConflict) {
-		s.Log.Warn("release: the new code may still have its share", "channel", rec.Channel, "error", err)
+		s.Log.Warn(fmt.Sprintf("release: failed to take the share from %s; check the traffic with \"bluegreen status %s\"", rec.First(), rec.Channel), "error", err)
 		s.Notifier.FailedMove(rec, sdk.Both(1).With(rec.First(), 0), err)
 	}
 }

@@ -50,7 +50,7 @@ func (d *decider) ask(reason message.Message) Action {
 
 // askAboutHarm lets an operator decide whether the release continues.
 func (d *decider) askAboutHarm(cause Cause, reason message.Message) Action {
-	if !d.mayAsk() || d.Phase == Return { // no answer would be better than the end of the rollback
+	if !d.mayAsk() || d.Phase == Return { // harm that no move ends must not keep a half idle
 		return Action{}
 	}
 	d.state.Asked = []string{harmFinding}

@@ -51,7 +51,7 @@ func (s *Story) validatePipeline() error {
 	case !s.Pipeline && slices.ContainsFunc(pipelineKinds, s.hasEvent):
 		return fmt.Errorf("story: the events %q need pipeline=true", pipelineKinds)
 	case s.Pipeline && (s.Train == 0 || s.Unattended):
-		return errors.New("story: pipeline=true needs the setting train, and replaces unattended=true")
+		return errors.New("story: with pipeline=true, add a setting such as train=5, and leave out unattended=true")
 	}
 	return nil
 }

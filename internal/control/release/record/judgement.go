@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/control/plan"
-	"github.com/bluegreen-go/bluegreen/internal/control/response"
 	"github.com/bluegreen-go/bluegreen/internal/control/verdict"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -63,7 +62,7 @@ func (r *Record) Trial(ch *sdk.Channel, reports []sdk.Report, now time.Time) (ve
 	t.Overload = verdict.Span(r.Watch().Overload)
 	t.Unchanged = r.UnchangedServices(ch)
 	t.Bystanders = r.Watch().Relations.Update(ch, t.Unchanged, reports).Bystanders
-	if r.TriesSecondColor() || r.WatchPhase() == response.Return {
+	if r.triesHosts() {
 		t.New = r.WatchedPlan().First.Other()
 		t.Settings = settingsForSecondColor(t.Settings)
 		return t, true

@@ -53,7 +53,7 @@ func (r *Record) ObstacleToOwnRollback(st *store.Status) message.Message {
 	serving := r.ServiceVersions(st, second)
 	for _, service := range r.KnownServices() {
 		c := r.ChangeOf(service)
-		isRestored := c.IsChanged && !c.IsNew || slices.Contains(r.Code.Of(r.First()).Unknown, service) && !c.IsNew
+		isRestored := !c.IsNew && (c.IsChanged || slices.Contains(r.Code.Of(r.First()).Unknown, service))
 		if isRestored && (c.From == "" || serving[service] != c.From) {
 			return textDoesNotServe.New(message.Color(second), service)
 		}

@@ -74,6 +74,9 @@ func (r *Record) TriesSecondColor() bool {
 	return r.WatchPhase() == response.SecondColor && r.watch.Traffic > 0
 }
 
+// triesHosts reports whether a colour is on trial with the code that the other one has: the second, or a returning one.
+func (r *Record) triesHosts() bool { return r.TriesSecondColor() || r.WatchPhase() == response.Return }
+
 // ComparingGates returns the gates that compare the colours now, without the overridden ones.
 func (r *Record) ComparingGates() (gates []plan.Gate) {
 	if r.WatchPhase() == response.Unwatched {
@@ -82,7 +85,7 @@ func (r *Record) ComparingGates() (gates []plan.Gate) {
 	for _, i := range r.Step().During {
 		gates = append(gates, r.plan.Gates[i])
 	}
-	if r.TriesSecondColor() || r.WatchPhase() == response.Return {
+	if r.triesHosts() {
 		g := *r.HealthGate()
 		g.Health = settingsForSecondColor(g.Health)
 		gates = append(gates, g)
