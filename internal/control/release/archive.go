@@ -2,15 +2,11 @@ package release
 
 import (
 	"context"
-	"crypto/sha256"
 	"errors"
-	"fmt"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/control/plan"
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/control/store/documents"
 	"github.com/bluegreen-go/bluegreen/internal/message"
@@ -39,10 +35,12 @@ type archiveEntry struct {
 	Code     string        `yaml:"code,omitempty"` // see [codeName]
 	// Conviction is the reason for which a gate has aborted that code; "" if none has.
 	Conviction string `yaml:"conviction,omitempty"`
+
+	last *record.Record // nil unless the entry stands for the last release, which is not in the archive
 }
 
-// withRelease returns the list with a release as its newest entry. The release takes the slot of its own
-// earlier entry, or else the next one.
+// withRelease returns the list with a release as its newest and only entry. The release keeps its slot if it is the newest
+// one already, and otherwise takes the next one.
 func (l archiveList) withRelease(s record.Summary) archiveList {
 	const slots = maxKeptReleases - 1
 	slot := 0
@@ -52,7 +50,8 @@ func (l archiveList) withRelease(s record.Summary) archiveList {
 			slot = (slot + 1) % slots
 		}
 	}
-	l.Releases = append(slices.DeleteFunc(slices.Clone(l.Releases), func(e archiveEntry) bool { return e.Slot == slot }), archiveEntry{Summary: s, WhyCodes: s.Why.Whole().CodesOnly(), Slot: slot})
+	isOutdated := func(e archiveEntry) bool { return e.Slot == slot || e.IsSameRelease(s) }
+	l.Releases = append(slices.DeleteFunc(slices.Clone(l.Releases), isOutdated), archiveEntry{Summary: s, WhyCodes: s.Why.Whole().CodesOnly(), Slot: slot})
 	return l
 }
 
@@ -149,13 +148,24 @@ func (r *Runner) loadReleases(ctx context.Context, channel string) (last *record
 		return nil, nil, textInReleases.NewError(channel, err)
 	}
 	list, err := parseArchiveList(channel, text)
-	earlier = slices.DeleteFunc(list.Releases, func(e archiveEntry) bool { return last != nil && e.IsSameRelease(last.Summary()) }) // the next release was refused
-	slices.Reverse(earlier)
+	// A release is there twice if the next one was refused, or if it has returned from the archive for its rollback.
+	var seen []record.Summary
+	if last != nil {
+		seen = append(seen, last.Summary())
+	}
+	for _, e := range slices.Backward(list.Releases) {
+		if !slices.ContainsFunc(seen, e.IsSameRelease) {
+			earlier, seen = append(earlier, e), append(seen, e.Summary)
+		}
+	}
 	return last, earlier, err
 }
 
 // loadArchived returns the record of an entry. It returns nil if the record is damaged, or if a newer one has its slot.
 func (r *Runner) loadArchived(ctx context.Context, e archiveEntry) (*record.Record, error) {
+	if e.last != nil {
+		return e.last, nil
+	}
 	text, err := r.store.Load(ctx, archiveSlotDataID(e.Channel, e.Slot))
 	if err != nil {
 		return nil, textInNamedRelease.NewError(e.Release, e.Channel, err)
@@ -194,56 +204,4 @@ func (r *Runner) FindAttempt(ctx context.Context, channel, name string, began ti
 		}
 	}
 	return nil, textNoSuchRelease.NewError(channel, record.ErrNoRelease, name, maxKeptReleases, channel)
-}
-
-var (
-	textRepeatsAborted    = message.Declare("release.repeats-aborted", "this plan repeats release %s, which was aborted: %s")
-	textReplacesByAborted = message.Declare("release.replaces-by-aborted", "this plan replaces the newer release %s, and repeats release %s, which was aborted: %s")
-	textReplacesNewer     = message.Declare("release.replaces-newer", "this plan repeats release %s (%s), and replaces the newer release %s")
-)
-
-// convictionText returns the conviction, with its codes unless a later reason has replaced them.
-func (e archiveEntry) convictionText() message.Message {
-	if e.Why.String() == e.Conviction {
-		return e.Why
-	}
-	return message.Text(e.Conviction)
-}
-
-// OlderPlanWarning returns a warning if a plan has the name or the versions of an earlier release that
-// a gate has aborted, or if it would replace a newer one. Otherwise it returns the zero message.
-func (r *Runner) OlderPlanWarning(ctx context.Context, p *plan.Plan) (message.Message, error) {
-	last, earlier, err := r.loadReleases(ctx, p.Channel)
-	if err != nil || last == nil {
-		return message.Message{}, err
-	}
-	newer := ""
-	code := codeName(p)
-	for _, e := range withLastRelease(last, earlier) {
-		hasSameName := e.Release == p.Release && p.Deploy.Versions == nil // a hotfix may keep the name of its release
-		switch isSame := hasSameName || code != "" && e.Code == code; {
-		case isSame && e.Conviction != "" && newer == "":
-			return textRepeatsAborted.New(e.Release, e.convictionText()), nil
-		case isSame && e.Conviction != "":
-			return textReplacesByAborted.New(newer, e.Release, e.convictionText()), nil
-		case isSame && newer == "":
-			return message.Message{}, nil
-		case isSame:
-			return textReplacesNewer.New(e.Release, e.Result, newer), nil
-		case newer == "" && (e.Result == string(record.Completed) || e.Status != ""):
-			newer = e.Release
-		}
-	}
-	return message.Message{}, nil
-}
-
-// codeName identifies the code of a plan across release names; "" if the plan names no version.
-func codeName(p *plan.Plan) string {
-	if len(p.Deploy.Versions) > 0 {
-		return fmt.Sprintf("versions %x", sha256.Sum256(fmt.Appendf(nil, "%q", p.Deploy.Versions))) // fmt sorts the keys
-	}
-	if p.Deploy.Version == "" {
-		return ""
-	}
-	return record.TruncateReason(strings.Join(append([]string{p.Deploy.Version}, slices.Sorted(slices.Values(p.Deploy.Services))...), " "))
 }

@@ -1,6 +1,7 @@
 package release
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"log/slog"
@@ -134,10 +135,11 @@ func (r *Runner) prepareRelease(ctx context.Context, b *pendingRelease) error {
 		rec.Revision = max(rec.Revision, last.Revision+1)
 		rec.SetStoredText(last.StoredText())
 	}
-	warning, err := r.OlderPlanWarning(ctx, rec.ParsedPlan())
+	earlier, err := r.readPast(ctx, rec.Channel)
 	if err != nil {
 		return err
 	}
+	warning := earlier.warnOfOlderPlan(rec.ParsedPlan())
 	if last != nil {
 		warning = message.Join(warning, last.LeftOutBy(rec.ParsedPlan()))
 	}
@@ -152,11 +154,11 @@ func (r *Runner) prepareRelease(ctx context.Context, b *pendingRelease) error {
 	if err := r.reader().RecordVersions(ctx, rec, last, ch); err != nil {
 		return err
 	}
-	rec.Facts.IsRevert = r.beginsRevert || rec.Reverts(last, ch)
+	rec.Facts.IsRevert = r.beginsRevert || rec.Reverts(last, ch) || earlier.reverts(rec.ParsedPlan().Deploy.Versions)
 	if err := r.refuseCredentials(rec, ch.Services); err != nil {
 		return err
 	}
-	if err := r.refuseRejectedVersions(ctx, rec); err != nil {
+	if err := cmp.Or(r.refuseOlderJob(earlier, rec), r.refuseRejectedVersions(ctx, earlier, rec)); err != nil {
 		return err
 	}
 	rec.Approve(ch, r.approvedServices)
@@ -175,7 +177,7 @@ func (r *Runner) prepareRelease(ctx context.Context, b *pendingRelease) error {
 // release is in its way.
 func (r *Runner) checkMayBegin(ctx context.Context, b *pendingRelease) error {
 	last := b.previousRelease
-	if last != nil && last.Release() == b.record.Release() && last.State.Status == record.Completed {
+	if last != nil && last.Release() == b.record.Release() && last.State.Status == record.Completed && !r.BeginsAgain(ctx, last) {
 		return textNameTaken.NewError(last.Channel, last.Release(), last.State.Status.Message())
 	}
 	if err := r.checkMayExecute(b.record); err != nil {
@@ -184,7 +186,7 @@ func (r *Runner) checkMayBegin(ctx context.Context, b *pendingRelease) error {
 	if !b.isReplacement {
 		return checkNoOtherRelease(b)
 	}
-	if err := r.checkStopped(ctx, last); err != nil && !last.IsAmendedBy(b.record.ParsedPlan()) {
+	if err := r.checkMayReplace(ctx, last, b.record.ParsedPlan()); err != nil {
 		return err
 	}
 	return checkReplacement(b)
@@ -213,7 +215,7 @@ func (r *Runner) storeNewRelease(ctx context.Context, b *pendingRelease) (*recor
 }
 
 // Revert is like [Runner.Replace], for a plan that only returns services to their previous versions. A consumer without
-// the SDK then causes a warning, not a refusal. The other methods recognize only a revert of the last release.
+// the SDK then causes a warning, not a refusal. The other methods recognize only a revert of the last release of each service.
 func (r *Runner) Revert(ctx context.Context, text, stage string) (*record.Record, error) {
 	reverting := *r
 	reverting.beginsRevert = true
@@ -223,7 +225,7 @@ func (r *Runner) Revert(ctx context.Context, text, stage string) (*record.Record
 // Replace is like [Runner.BeginStage], but also replaces a release that is aborted, paused, has failed or
 // has no runner. If the new code of that release has traffic and has not been accepted, Replace aborts it
 // first. The new release continues with the colour that is drained. A plan with the name of the unfinished release and
-// other deploy.versions also replaces it while it runs.
+// other deploy.versions also replaces it while it runs. [WithJob] narrows all this.
 func (r *Runner) Replace(ctx context.Context, text, stage string) (*record.Record, error) {
 	b, err := r.readPendingRelease(ctx, text, stage)
 	if err == nil {
@@ -252,9 +254,12 @@ func (r *Runner) Replace(ctx context.Context, text, stage string) (*record.Recor
 	if err := r.withoutLog().prepareOrRefuse(ctx, &b); err != nil { // before anything is aborted
 		return nil, err
 	}
-	now, err := r.Abort(ctx, b.record.Channel, "replaced by release "+b.record.Release())
+	aborting := *r // another job may have been faster, and its release must not be aborted
+	aborting.expectedRevision = cmp.Or(r.expectedRevision, b.previousRelease.Revision)
+	now, err := aborting.Abort(ctx, b.record.Channel, "replaced by release "+b.record.Release())
+	_, isMoved := errors.AsType[*MovedError](err)
 	hasMovedOn := now != nil && now.Revision != b.previousRelease.Revision // for example, its runner has ended the abort
-	isOutdated := hasMovedOn && errors.Is(err, record.ErrIllegal)
+	isOutdated := hasMovedOn && (errors.Is(err, record.ErrIllegal) || isMoved && r.expectedRevision == 0)
 	if err != nil && !isOutdated {
 		return nil, err
 	}
@@ -272,16 +277,10 @@ func isStopped(rec *record.Record) bool {
 	return slices.Contains([]record.Status{record.Aborting, record.Aborted, record.Paused, record.Failed}, rec.State.Status)
 }
 
-// checkStopped returns an error if a release may still make progress. A controller comes back by itself.
-func (r *Runner) checkStopped(ctx context.Context, rec *record.Record) error {
-	if isStopped(rec) {
-		return nil
-	}
+// mayHaveRunner reports whether a release is not known to have lost its runner. A controller comes back by itself.
+func (r *Runner) mayHaveRunner(ctx context.Context, rec *record.Record) bool {
 	gone, isGone := errors.AsType[*UnattendedError](r.Attended(ctx, rec))
-	if isGone && gone.Controller == "" {
-		return nil
-	}
-	return textStopBeforeReplace.NewError(rec.Channel, record.ErrRuns, rec.Release(), rec.State.Status.Message())
+	return !isGone || gone.Controller != ""
 }
 
 // checkReplacement returns an error if the last release cannot be replaced by the new one.

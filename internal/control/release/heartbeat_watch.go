@@ -21,12 +21,15 @@ func (r *Runner) watchOldHeartbeat(ctx context.Context, b *pendingRelease) (hasW
 	if r.beginsRevert || !b.hasUnfinishedRelease() || isStopped(last) || last.IsAmendedBy(b.record.ParsedPlan()) {
 		return false, nil
 	}
+	if r.job.checkMayTakeOver(last, b.record.ParsedPlan(), false) != nil {
+		return false, nil //nolint:nilerr // checkMayReplace returns it
+	}
 	for began := time.Now(); ; hasWaited = true {
 		d, err := lease.Load(ctx, r.store, last.Channel)
 		if err != nil {
-			return hasWaited, nil //nolint:nilerr // checkStopped refuses the replacement
+			return hasWaited, nil //nolint:nilerr // checkMayReplace refuses the replacement
 		}
-		if !mayHaveRunner(d, last, time.Since(began)) {
+		if !mayShowRunner(d, last, time.Since(began)) {
 			return hasWaited, nil
 		}
 		if !hasWaited {
@@ -38,8 +41,8 @@ func (r *Runner) watchOldHeartbeat(ctx context.Context, b *pendingRelease) (hasW
 	}
 }
 
-// mayHaveRunner reports whether a release looks unattended, and a longer watch may still show a runner.
-func mayHaveRunner(d *lease.List, rec *record.Record, watchedFor time.Duration) bool {
+// mayShowRunner reports whether a release looks unattended, and a longer watch may still show a runner.
+func mayShowRunner(d *lease.List, rec *record.Record, watchedFor time.Duration) bool {
 	gone, isGone := errors.AsType[*UnattendedError](unlessNew(checkListHasRunner(d, rec, isHeartbeatRecent)))
 	switch {
 	case !isGone, gone.Controller != "":

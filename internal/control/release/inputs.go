@@ -35,7 +35,7 @@ func (r *Runner) Submit(ctx context.Context, channel string, in record.Input, wh
 		return nil, textNoSuchCommand.NewError(in, record.ErrIllegal)
 	}
 	for {
-		rec, err := r.client().Load(ctx, channel, nil)
+		rec, displaced, err := r.loadForInput(ctx, channel)
 		if err != nil {
 			return nil, err
 		}
@@ -51,6 +51,9 @@ func (r *Runner) Submit(ctx context.Context, channel string, in record.Input, wh
 		err = checkExpectedRevision(rec, r.expectedRevision, in)
 		if err == nil {
 			err = r.prepareInput(ctx, rec, in)
+		}
+		if err == nil && displaced != nil {
+			err = r.addToArchive(ctx, displaced)
 		}
 		if err == nil && rec.State.Status == record.Completed {
 			back := rec.Course() // only a rollback follows a completed release
@@ -91,6 +94,9 @@ func (r *Runner) prepareInput(ctx context.Context, rec *record.Record, in record
 		}
 		if err := rec.CheckInput(in, st); err != nil {
 			return err
+		}
+		if rec.State.Status == record.Completed && len(st.HeldBy) > 0 { // first, because that release may be changing the versions
+			return textServicesHeld.NewError(rec.Channel, record.ErrRuns, st.HeldBy[0])
 		}
 		if err := r.refuseDrift(ctx, rec, st); err != nil {
 			return err

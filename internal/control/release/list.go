@@ -22,11 +22,7 @@ func (r *Runner) Releases(ctx context.Context, channel string) ([]record.Summary
 // ReleasesSince returns the releases of channels that had not ended before a time, newest first. Each channel keeps its
 // last 50. If a channel cannot be read, ReleasesSince returns the releases of the others together with the error.
 func (r *Runner) ReleasesSince(ctx context.Context, since time.Time, channels ...string) ([]record.Summary, error) {
-	lists, errs := make([][]archiveEntry, len(channels)), make([]error, len(channels))
-	forEachConcurrently(len(channels), func(i int) {
-		last, earlier, err := r.loadReleases(ctx, channels[i])
-		lists[i], errs[i] = withLastRelease(last, earlier), err
-	})
+	lists, errs := r.loadLists(ctx, channels)
 	entries := slices.DeleteFunc(slices.Concat(lists...), func(e archiveEntry) bool { return !e.Ended.IsZero() && e.Ended.Before(since) })
 	if len(channels) > 1 { // one channel has the true order, whatever the clocks of its runners say
 		slices.SortStableFunc(entries, func(a, b archiveEntry) int { return b.Began.Compare(a.Began) })
@@ -39,15 +35,22 @@ func (r *Runner) ReleasesSince(ctx context.Context, since time.Time, channels ..
 	return all, errors.Join(errs...)
 }
 
-// noSlot is the slot of the last release, which is not in the archive yet.
-const noSlot = -1
+// loadLists returns the releases of each channel, newest first, and the error of each channel.
+func (r *Runner) loadLists(ctx context.Context, channels []string) (lists [][]archiveEntry, errs []error) {
+	lists, errs = make([][]archiveEntry, len(channels)), make([]error, len(channels))
+	forEachConcurrently(len(channels), func(i int) {
+		last, earlier, err := r.loadReleases(ctx, channels[i])
+		lists[i], errs[i] = withLastRelease(last, earlier), err
+	})
+	return lists, errs
+}
 
 // withLastRelease joins the results of [Runner.loadReleases] into one list.
 func withLastRelease(last *record.Record, earlier []archiveEntry) []archiveEntry {
 	if last == nil {
 		return earlier
 	}
-	return slices.Insert(earlier, 0, archiveEntry{Summary: last.Summary(), Slot: noSlot, Code: codeName(last.ParsedPlan()), Conviction: last.Conviction()})
+	return slices.Insert(earlier, 0, archiveEntry{Summary: last.Summary(), last: last, Code: codeName(last.ParsedPlan()), Conviction: last.Conviction()})
 }
 
 // addMissingDetails reads the records of the first 50 entries without details. Lists from before version 0.10.0 have none,
@@ -55,7 +58,7 @@ func withLastRelease(last *record.Record, earlier []archiveEntry) []archiveEntry
 func (r *Runner) addMissingDetails(ctx context.Context, entries []archiveEntry) {
 	var lacking []*archiveEntry
 	for i := range entries {
-		if e := &entries[i]; e.IsZero() && e.Slot != noSlot && len(lacking) < maxKeptReleases {
+		if e := &entries[i]; e.IsZero() && e.last == nil && len(lacking) < maxKeptReleases {
 			lacking = append(lacking, e)
 		}
 	}

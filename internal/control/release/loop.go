@@ -105,7 +105,7 @@ func (s *session) executeStates(ctx context.Context, rec *record.Record) (*recor
 		if err != nil {
 			return nil, err
 		}
-		if isAnotherRelease(rec, next) && next.Replaces == nil && r.controller == nil { // the next release has begun already
+		if isAnotherRelease(rec, next) && checkNotReplaced(rec, next) == nil && r.controller == nil { // the next release has begun already
 			return NewRunner(s.Store).FindAttempt(ctx, channel, rec.Release(), rec.Began)
 		}
 		if err := cmp.Or(checkNotReplaced(rec, next), r.checkMayExecute(next)); err != nil {

@@ -215,7 +215,7 @@ func TestColorThatFailsWithTheOldCodeIsDrainedAgain(t *testing.T) {
 		w.submitAndRun(record.Retry, record.GivenUp)
 		w.wantRules("idle 1:1 full:full")
 		w.wantDeployed("blue v2, blue v1")
-		if rec := w.runAlone(pipelinePlan("r1", "order: v2"), WithRejectedVersionsRefused(true)); rec.State.Status != record.Completed {
+		if rec := w.runAlone(pipelinePlan("r1", "order: v2"), WithJob(Job{Versions: map[string]string{"order": "v2"}})); rec.State.Status != record.Completed {
 			t.Errorf("got %+v, want the same version to complete", rec.State)
 		}
 	})

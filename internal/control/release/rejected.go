@@ -9,49 +9,36 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/message"
 )
 
-// WithRejectedVersionsRefused says whether the runner refuses to begin a release that would deploy the
-// [record.Record.RejectedVersions] of one of the last 50. The error wraps [record.ErrIllegal].
-func WithRejectedVersionsRefused(refuses bool) Option {
-	return optionFunc(func(r *Runner) { r.refusesRejected = refuses })
-}
+var textRejectedVersions = message.Declare("run.rejected-in-channel",
+	"channel %s: %w: a gate has aborted %s in release %s of channel %s: %s; set another version, or add --allow-aborted to release it again")
 
-var textRejectedVersions = message.Declare("run.rejected-versions",
-	"channel %s: %w: a gate has aborted %s in release %s: %s; set another version, or add --allow-aborted to release it again")
-
-// refuseRejectedVersions implements [WithRejectedVersionsRefused]. A later release that has completed with the rejected
-// versions clears them.
-func (r *Runner) refuseRejectedVersions(ctx context.Context, rec *record.Record) error {
-	if !r.refusesRejected {
+// refuseRejectedVersions returns an error that wraps [record.ErrIllegal] if --set would deploy the
+// [record.Record.RejectedVersions] of a release of any channel. A later release that has completed with them clears them.
+func (r *Runner) refuseRejectedVersions(ctx context.Context, p past, rec *record.Record) error {
+	if r.job.Versions == nil || r.job.AllowsAborted {
 		return nil
 	}
-	last, entries, err := r.loadReleases(ctx, rec.Channel)
-	if err != nil {
-		return err
-	}
-	entries = withLastRelease(last, entries)
-	for i, e := range entries {
-		if e.Conviction == "" {
+	own := rec.Summary()
+	for i, e := range p {
+		hasSameVersion := slices.ContainsFunc(e.Services, func(s record.ReleasedService) bool { return own.Service(s.Name).Brings(s.To) })
+		if e.Conviction == "" || !hasSameVersion && !e.IsZero() {
 			continue
 		}
-		aborted := last
-		if e.Slot != noSlot {
-			if aborted, err = r.loadArchived(ctx, e); err != nil {
-				return err
-			}
+		aborted, err := r.loadArchived(ctx, e)
+		if err != nil && e.Channel == rec.Channel {
+			return err
 		}
 		if aborted == nil {
 			continue
 		}
-		rejected, newer := aborted.RejectedVersions(), entries[:i]
-		repeated := findVersions(rec.Summary(), rejected)
+		rejected, newer := aborted.RejectedVersions(), p[:i]
+		repeated := findVersions(own, rejected)
 		if repeated == "" {
 			continue
 		}
 		r.addMissingDetails(ctx, newer)
-		if !slices.ContainsFunc(newer, func(n archiveEntry) bool {
-			return n.Result == string(record.Completed) && findVersions(n.Summary, rejected) != ""
-		}) {
-			return textRejectedVersions.NewError(rec.Channel, record.ErrIllegal, repeated, e.Release, e.Conviction)
+		if newer.find(func(n *archiveEntry) bool { return n.isCompleted() && findVersions(n.Summary, rejected) != "" }) == nil {
+			return textRejectedVersions.NewError(rec.Channel, record.ErrIllegal, repeated, e.Release, e.Channel, e.Conviction)
 		}
 	}
 	return nil
@@ -61,7 +48,7 @@ func (r *Runner) refuseRejectedVersions(ctx context.Context, rec *record.Record)
 func findVersions(s record.Summary, versions map[string]string) string {
 	var found []string
 	for _, service := range s.Services {
-		if service.To != service.From && service.To != "" && service.To == versions[service.Name] {
+		if service.Brings(versions[service.Name]) {
 			found = append(found, service.Name+" "+service.To)
 		}
 	}

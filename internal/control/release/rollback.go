@@ -123,7 +123,7 @@ func (r *Runner) Rollback(ctx context.Context, p *RollbackPreview, why string) (
 		return RollbackResult{HasAborted: err == nil}, err
 	}
 	rec, err := r.Submit(ctx, p.channel, record.Rollback, why)
-	if isBegun := errors.Is(err, record.ErrIllegal) && rec.State.IsRollback(); err != nil && !isBegun {
+	if isBegun := errors.Is(err, record.ErrIllegal) && rec != nil && rec.State.IsRollback(); err != nil && !isBegun {
 		return done, err
 	}
 	done.Record = rec

@@ -37,6 +37,8 @@ type RollbackPreview struct {
 	LacksCommand bool `json:"lacksCommand,omitempty"`
 	// Command is the deployment of the stored plan, without its secrets; "" if the rollback executes none.
 	Command string `json:"command,omitempty"`
+	// NeedsConfirmation means that a warning names a later release, and that the release is not the last one of its channel.
+	NeedsConfirmation bool `json:"-"`
 	// ShiftsFirst means that users get the old code before the next deployment.
 	ShiftsFirst bool `json:"-"`
 	// Course says how far this process takes the rollback.
@@ -60,7 +62,7 @@ func (p *RollbackPreview) warn(texts ...message.Message) { p.Warnings = append(p
 // PreviewRollback returns what [Runner.Rollback] would do, or what is left of a rollback in
 // progress. It changes nothing. The error is that of [Runner.Submit].
 func (r *Runner) PreviewRollback(ctx context.Context, channel string) (*RollbackPreview, error) {
-	rec, err := r.client().Load(ctx, channel, nil)
+	rec, _, err := r.loadForInput(ctx, channel)
 	if err != nil {
 		return nil, err
 	}
@@ -84,6 +86,7 @@ func (r *Runner) PreviewRollback(ctx context.Context, channel string) (*Rollback
 	}
 	p := &RollbackPreview{Aborts: rec.State.Status == record.Aborting, channel: channel}
 	p.warn(doubts...)
+	r.addLaterReleases(ctx, &stored, p)
 	p.warn(describeLosses(rec, ch, reports)...)
 	if err := plan.CheckCredentials(rec.Plan, ch.Services...); err != nil {
 		p.warn(message.OfError(err))

@@ -9,6 +9,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/release/announce"
 	"github.com/bluegreen-go/bluegreen/internal/control/release/gates"
 	"github.com/bluegreen-go/bluegreen/internal/control/release/observe"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/queue"
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/control/release/recordstore"
 	"github.com/bluegreen-go/bluegreen/internal/control/release/steps"
@@ -36,7 +37,6 @@ type Runner struct {
 	suspendsAtEnd    bool   // see [WithSuspensionAtEnd]
 	isUnasked        bool   // see [Runner.Unasked]
 	checksHost       bool   // see [WithHostChecks]
-	refusesRejected  bool   // see [WithRejectedVersionsRefused]
 	beginsRevert     bool   // see [Runner.Revert]
 	isUrgent         bool   // see [Runner.refuseCredentials]
 	configNamespace  string // see [WithConfigFiles]
@@ -44,6 +44,9 @@ type Runner struct {
 	commands         *given.Set
 	addsOwnPlans     bool     // to commands; see [WithCommands]
 	approvedServices []string // see [WithApprovalOf]
+	job              Job
+	overtaken        []queue.Begun  // see [Runner.After]
+	earlier          *record.Record // see [Runner.Reopening]
 	caller           Caller
 	startAbort       AbortStarter // nil: a rollback waits for its abort
 }

@@ -117,11 +117,11 @@ func (r *Runner) PreviewBegin(ctx context.Context, text, stage string) (*BeginPr
 		preview.Awaits = last.Release()
 		return preview, nil
 	}
-	if b.isReplacement = r.wouldReplace(ctx, &b); b.isReplacement {
+	if b.isReplacement = last != nil && r.MayReplace(ctx, last, b.record.ParsedPlan()); b.isReplacement {
 		r = r.asUrgent()
 	}
 	var refusal error
-	if isStored := last != nil && last.Release() == b.record.Release() && last.Stage == stage && last.State.Status != record.GivenUp; isStored && !b.isReplacement {
+	if isStored := last != nil && last.Release() == b.record.Release() && last.Stage == stage && last.State.Status != record.GivenUp; isStored && !b.isReplacement && !r.BeginsAgain(ctx, last) {
 		if _, refusal = r.CheckRepeat(ctx, last, text); refusal == nil {
 			preview.Instead = fmt.Sprintf("release %s is stored, and is %s", last.Release(), last.State.StatusText())
 			return preview, nil
@@ -139,15 +139,6 @@ func (r *Runner) PreviewBegin(ctx context.Context, text, stage string) (*BeginPr
 	found, err := r.findSetupFaults(ctx, b.record, b.channelDoc.Channel, preflight.Plan)
 	preview.Refusals, preview.Waits = append(preview.Refusals, toObstacles(found.With(preflight.Refuse))...), toObstacles(found.With(preflight.Wait))
 	return preview, err
-}
-
-// wouldReplace reports whether the plan is a hotfix: [Runner.Replace] would begin it in place of an unfinished release.
-func (r *Runner) wouldReplace(ctx context.Context, b *pendingRelease) bool {
-	if !b.hasUnfinishedRelease() {
-		return false
-	}
-	last := b.previousRelease
-	return last.IsAmendedBy(b.record.ParsedPlan()) || last.Release() != b.record.Release() && r.checkStopped(ctx, last) == nil
 }
 
 func toObstacles(found preflight.Findings) (all []Obstacle) {

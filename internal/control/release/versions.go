@@ -11,14 +11,14 @@ import (
 )
 
 // PreviewServices returns what a plan would do to each service. If the channel has an unfinished release, the plan
-// counts as its replacement. The error wraps [record.ErrIllegal] if the release would be refused for its versions.
+// counts as its replacement, unless its job lacks a service of that release. The error wraps [record.ErrIllegal] if the release would be refused for its versions.
 // PreviewServices changes nothing.
 func (r *Runner) PreviewServices(ctx context.Context, text, stage string) (timeline.Services, error) {
 	b, err := r.readPendingRelease(ctx, text, stage)
 	if err != nil {
 		return timeline.Services{}, err
 	}
-	b.isReplacement = b.hasUnfinishedRelease()
+	b.isReplacement = b.hasUnfinishedRelease() && r.job.checkMayTakeOver(b.previousRelease, b.record.ParsedPlan(), false) == nil
 	if err := r.reader().RecordVersions(ctx, b.record, b.previousRelease, b.takeOver()); err != nil {
 		return timeline.Services{}, err
 	}
@@ -54,14 +54,25 @@ func (r *Runner) findDrift(ctx context.Context, rec *record.Record, st *store.St
 // refuseDrift returns an error if a rollback without force would undo anything else than its release.
 func (r *Runner) refuseDrift(ctx context.Context, rec *record.Record, st *store.Status) error {
 	found := r.findDrift(ctx, rec, st)
-	if len(found) == 0 || r.store.IsForced() {
+	switch {
+	case rec.IsReopened() && rec.IsUndone(st):
+		return textAlreadyUndone.NewError(rec.Channel, ErrUnchanged, rec.Release())
+	case len(found) == 0, r.store.IsForced():
 		return nil
+	}
+	p, _ := r.readPast(ctx, rec.Channel) // it only explains the refusal
+	for _, later := range p.successors(rec.Summary()) {
+		found = append(found, later.Message())
 	}
 	byPlan := obstacleApplyPlan.New()
 	if fields := rec.WayBack(); fields != "" {
 		byPlan = obstacleApplyPlanFrom.New(fields)
 	}
-	return textChannelDrifted.NewError(record.Rollback, record.ErrIllegal, rec.Channel, rec.Release(), message.JoinWith(store.IndentedLines, found...), byPlan, rec.Channel)
+	target := rec.Channel
+	if rec.IsReopened() {
+		target += " " + rec.Release()
+	}
+	return textChannelDrifted.NewError(record.Rollback, record.ErrIllegal, rec.Channel, rec.Release(), message.JoinWith(store.IndentedLines, found...), byPlan, target)
 }
 
 // maxComparedReleases limits the archived releases that the preview of a rollback reads.

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
 	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -25,6 +26,22 @@ func Versions(all []store.Process, color sdk.Color) string {
 	var parts []string
 	for _, v := range slices.Sorted(maps.Keys(count)) {
 		parts = append(parts, fmt.Sprintf("%s ×%d", v, count[v]))
+	}
+	return strings.Join(parts, ", ")
+}
+
+// RunningVersions names the version of each service that reports one, as in "order 2.4, stock 1.9 and 1.10".
+func RunningVersions(st *store.Status) string {
+	byService := map[string]*store.Status{}
+	for _, p := range st.Processes {
+		byService[p.Service] = cmp.Or(byService[p.Service], &store.Status{})
+		byService[p.Service].Processes = append(byService[p.Service].Processes, p)
+	}
+	var parts []string
+	for _, service := range slices.Sorted(maps.Keys(byService)) {
+		if versions := record.Without(record.RunningVersions(byService[service], service, sdk.Colors[:]...), []string{""}); len(versions) > 0 {
+			parts = append(parts, service+" "+strings.Join(versions, " and "))
+		}
 	}
 	return strings.Join(parts, ", ")
 }

@@ -22,7 +22,7 @@ func ServiceTable(services timeline.Services) (head []string, rows [][]string) {
 		return versions
 	}
 	for _, s := range services.Rows {
-		if services.IsGoingBack {
+		if services.IsGoingBack && s.IsChanged {
 			s.From, s.To = s.To, s.From
 		}
 		versions := []string{OneLine(s.Name), OneLine(cmp.Or(s.From, "-")), OneLine(cmp.Or(s.To, "-"))}

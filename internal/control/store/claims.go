@@ -30,6 +30,17 @@ func (s *Store) claimServices(ctx context.Context, ch *sdk.Channel) error {
 	return err
 }
 
+// OtherOwners returns the channels other than the given one that have claimed one of the services, sorted.
+func OtherOwners(ix *sdk.Index, channel string, services []string) (owners []string) {
+	for _, service := range services {
+		if owner := ix.Owners[service]; owner != "" && owner != channel {
+			owners = append(owners, owner)
+		}
+	}
+	slices.Sort(owners)
+	return slices.Compact(owners)
+}
+
 // ownsServices reports whether the channel owns all its services.
 func (s *Store) ownsServices(ctx context.Context, ch *sdk.Channel) (bool, error) {
 	ix, err := s.Index(ctx)

@@ -28,6 +28,8 @@ type Status struct {
 	Unreadable   message.Message `json:"unreadable,omitzero"` // why the process reports could not be read
 	// Differences lists how the new code differs from the old code, while a release runs.
 	Differences []difference.Difference `json:"differences,omitempty"`
+	// HeldBy lists the other channels whose releases hold a service of this one, sorted.
+	HeldBy []string `json:"heldBy,omitempty"`
 	// First is the colour that gets the new code first in a release by hand: the one that is not stable,
 	// or else the one that was drained first. It is neutral if that is unknown.
 	First sdk.Color `json:"-"`
@@ -87,6 +89,7 @@ func readStatus(ctx context.Context, s *Store, channel string, read func(reporti
 	reports, unreadable := read(scope)
 	reports, unreadable = s.excludeUnreadable(ctx, doc.Channel, scope, unreadable).Select(reports, unreadable)
 	st := &Status{Channel: doc.Channel, Hash: doc.Hash, Differences: listDifferences(s, doc.Channel, reports)}
+	st.HeldBy = OtherOwners(ix, channel, doc.Services)
 	if unreadable != nil {
 		st.Unreadable = message.OfError(unreadable)
 	}

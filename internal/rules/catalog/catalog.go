@@ -20,6 +20,7 @@ const (
 	Roster      = "bluegreen.roster."
 	Certificate = "bluegreen.certificate."
 	Runners     = "bluegreen.runners."
+	Queue       = "bluegreen.queue"
 	Goodbye     = "bluegreen.goodbye."
 	Pins        = "bluegreen.pins."
 	Capacity    = "bluegreen.capacity."
@@ -76,6 +77,7 @@ var kinds = []Kind{
 	{ID: Roster, Validity: UntilChannelChanges},
 	{ID: Certificate, Validity: UntilChannelChanges, hasColorSuffix: true},
 	{ID: Runners, Validity: Transient},
+	{ID: Queue, Validity: Transient},
 	{ID: Capacity, Validity: Transient},
 	{ID: Goodbye, Validity: Transient},
 	{ID: SelfTest, Validity: Transient},

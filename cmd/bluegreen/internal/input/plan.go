@@ -8,6 +8,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/exit"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/printer"
 	"github.com/bluegreen-go/bluegreen/internal/control/plan"
+	"github.com/bluegreen-go/bluegreen/internal/control/release"
 )
 
 // ReadPlan reads a plan from a file, or from the standard input if the name is "-". The plan needs neither a name nor
@@ -37,8 +38,8 @@ type Stage struct {
 	Nacos    plan.Nacos
 	IsManual bool   // an operator must start the stage
 	Previous *Stage // the stage that must be completed first; nil for the first stage
-	// RefusesAborted means that the release must not deploy a version that a gate has aborted.
-	RefusesAborted bool
+	// Job has the flags that have given the plan its versions and its name.
+	Job release.Job
 	// ConfigFiles has the content of the files in the field config, after [ReadConfigFiles].
 	ConfigFiles map[string]string
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/exit"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/printer"
 	"github.com/bluegreen-go/bluegreen/internal/control/plan"
+	"github.com/bluegreen-go/bluegreen/internal/control/release"
 )
 
 // ReleaseFlags has the flags that give a plan file its versions and its name.
@@ -51,8 +52,12 @@ func (f *ReleaseFlags) ReadStages(out *printer.Printer, file, selected string) (
 		return nil, fmt.Errorf("%s: %w", file, err)
 	}
 	stages, err := SelectStages(text, p, selected)
+	job := release.Job{File: file, Stage: selected, Name: f.name, AllowsAborted: f.allowsAborted}
+	if len(versions) > 0 {
+		job.Versions = versions
+	}
 	for _, s := range stages {
-		s.RefusesAborted = len(versions) > 0 && !f.allowsAborted
+		s.Job = job
 	}
 	return stages, err
 }

@@ -58,6 +58,7 @@ func (p *Printer) PrintChannels(ctx context.Context, s *store.Store) error {
 		p.Printf("no channels; create one with: bluegreen channel create NAME --services A,B\n")
 	default:
 		WriteTable(p.Stdout, rows)
+		writeUnfinished(ctx, p.Stdout, s, channels)
 	}
 	return nil
 }

@@ -42,6 +42,9 @@ func WriteSummary(out io.Writer, b *status.Board, isVerbose bool) {
 		return
 	}
 	fmt.Fprintln(out, formatState(b))
+	if pause := describePause(rec); pause != "" {
+		fmt.Fprintln(out, "paused", status.OneLine(pause))
+	}
 	if !t.Reason.IsZero() {
 		fmt.Fprintf(out, "because %s\n", LocalTimes(t.Reason.String()))
 	}
@@ -83,6 +86,7 @@ func WriteSummary(out io.Writer, b *status.Board, isVerbose bool) {
 	if !t.LastChance.IsZero() {
 		fmt.Fprintln(out, t.LastChance)
 	}
+	WriteContention(out, b.Contention)
 	writeNext(out, rec.Channel, t)
 }
 
@@ -92,11 +96,18 @@ func formatState(b *status.Board) string {
 	if rec.State.Status == record.Completed {
 		when += formatSeconds(", after ", rec.Since.Sub(rec.Summary().Began))
 	}
-	verb := "is"
-	if rec.State.Status == record.Failed {
-		verb = "has"
+	if by := rec.Summary().By; by != "" && !rec.State.Over() {
+		when += ", begun by " + status.OneLine(by)
 	}
-	return fmt.Sprintf("%s: release %s %s %s (%s)", rec.Channel, rec.Release(), verb, b.Timeline.State, when)
+	return fmt.Sprintf("%s: release %s %s (%s)", rec.Channel, rec.Release(), describeState(rec, b.Timeline), when)
+}
+
+// describeState returns the words that follow the name of a release, such as "is paused".
+func describeState(rec *record.Record, t *timeline.Timeline) string {
+	if rec.State.Status == record.Failed {
+		return "has " + t.State.String()
+	}
+	return "is " + t.State.String()
 }
 
 // writeAborted writes what has happened, what it has cost, the cause, where the traffic is, and what to do. Only a
@@ -126,6 +137,7 @@ func writeAborted(out io.Writer, b *status.Board) {
 		WriteFact(out, "traffic", t.Traffic.String())
 	}
 	writeProblems(out, b, false)
+	WriteContention(out, b.Contention)
 	writeNext(out, rec.Channel, t)
 }
 

@@ -31,7 +31,7 @@ func NewServicesView(channel string, services timeline.Services) ServicesView {
 	out := ServicesView{Unchanged: services.Unchanged, Advice: services.Advice}
 	out.HasVerdicts = slices.ContainsFunc(services.Rows, func(s timeline.Service) bool { return s.Verdict != "" })
 	for _, s := range services.Rows {
-		if services.IsGoingBack {
+		if services.IsGoingBack && s.IsChanged {
 			s.From, s.To = s.To, s.From
 		}
 		out.Rows = append(out.Rows, serviceRow{s, channel, out.HasVerdicts})

@@ -23,6 +23,16 @@ func (r *Record) TurnedBackBy() string {
 	return ""
 }
 
+// Pause returns the change that has paused the release, and false if it is not paused.
+func (r *Record) Pause() (Change, bool) {
+	for _, c := range slices.Backward(r.Log) {
+		if r.State.Status == Paused && c.Input == Pause {
+			return c, true
+		}
+	}
+	return Change{}, false
+}
+
 // IsFollowedByManualRelease reports whether a release without a plan has begun and ended in the channel after this one.
 func (r *Record) IsFollowedByManualRelease(ch *sdk.Channel) bool {
 	// A release that has ended before it activated the channel also leaves another name there.

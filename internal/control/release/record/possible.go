@@ -26,7 +26,7 @@ func Possible(rec *Record, st *store.Status) []Input {
 		return nil
 	}
 	return slices.DeleteFunc(slices.Clone(OperatorInputs), func(in Input) bool {
-		return rec.CheckInput(in, st) != nil || st != nil && rec.wouldBlock(in, st)
+		return rec.CheckInput(in, st) != nil || st != nil && (rec.wouldBlock(in, st) || in == Rollback && rec.hasLostItsServices(st))
 	})
 }
 
@@ -44,10 +44,15 @@ func (r *Record) CheckInput(in Input, st *store.Status) error {
 		return nil
 	case st.Channel.IsActive():
 		return textManualRelease.NewError(r.Channel, ErrRuns)
-	case st.Channel.Release.ID != r.Release():
+	case st.Channel.Release.ID != r.Release() && !r.IsReopened():
 		return textManualReleaseSince.NewError(Rollback, ErrIllegal, r.Channel, r.Release())
 	}
 	return nil
+}
+
+// hasLostItsServices reports whether another release holds the services of a completed one, or has changed them.
+func (r *Record) hasLostItsServices(st *store.Status) bool {
+	return r.State.Status == Completed && (len(st.HeldBy) > 0 || r.plan.Deploy.Controller == nil && len(r.Drift(st)) > 0)
 }
 
 // wouldBlock reports whether an input that the release accepts would only wait for the old code to come back.

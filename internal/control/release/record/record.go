@@ -11,7 +11,7 @@
 //     deployments from it, and restarts.go the processes that they must restart. untouched.go says which processes may
 //     have the new code.
 //   - The way back: rollback.go chooses between an abort and the deployment of both colours. possible.go says which
-//     commands are possible, and proves that the second colour is untouched.
+//     commands are possible, and proves that the second colour is untouched. earlier_release.go takes a release from the archive.
 //   - Without an operator: own_rollback.go follows an abort by a gate, and suspension.go the end of the last runner.
 //   - Harm: watch.go connects the release with package response, and witness.go brings the old code back for a comparison.
 //   - The document: the files stored*.go read and write it. earlier_*.go read the records of earlier versions,
@@ -84,6 +84,7 @@ type Record struct {
 	whyNoAbort         message.Message // why that rollback must deploy first, if the state alone does not show it
 	awaitedServices    []string        // whose old code that rollback expects to reconnect
 	isDeployerUncalled bool            // see [Record.SetEndedDeployment]
+	isReopened         bool            // see [Record.Reopened]
 }
 
 // Change is one input to a release and its result.

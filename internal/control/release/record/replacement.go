@@ -108,6 +108,29 @@ func (r *Record) keepsAcceptedVersion(service string) bool {
 	return wasChanged && replaced.From != r.Facts.Before[service]
 }
 
+// HasChangedNoCode reports whether the release has begun no deployment, or only deployments that have returned errors.
+func (r *Record) HasChangedNoCode() bool { return !r.State.Deployed || r.hasNoAcceptedDeployment() }
+
+// ServicesMissingIn returns the services whose code this release changes, and that a plan does not name. As its
+// replacement, the plan would take their code back.
+func (r *Record) ServicesMissingIn(p *plan.Plan) []string {
+	named := slices.AppendSeq(slices.Concat(p.Add, p.Remove), maps.Keys(p.Deploy.Versions))
+	return Without(selectServices(r.KnownServices(), r.DeploysService), named)
+}
+
+// VersionsToKeep returns the new version of each service, or the old one if the release takes the new one back or a gate
+// has rejected it.
+func (r *Record) VersionsToKeep(services []string) map[string]string {
+	versions, rejected := map[string]string{}, r.RejectedVersions()
+	for _, service := range services {
+		c := r.ChangeOf(service)
+		if versions[service] = cmp.Or(c.To, c.From); rejected[service] != "" || r.State.IsRollback() {
+			versions[service] = cmp.Or(c.From, versionPlaceholder)
+		}
+	}
+	return versions
+}
+
 // IsAmendedBy reports whether a plan has the name of this unfinished release, and other deploy.versions. If the
 // release has stopped without a deployment, other fields of deploy, add, remove or replicas count too. See [Runner.Replace].
 func (r *Record) IsAmendedBy(p *plan.Plan) bool {

@@ -2,6 +2,7 @@ package record
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/message"
@@ -34,6 +35,8 @@ type Details struct {
 	Services []ReleasedService `yaml:"services,omitempty" json:"services,omitempty"`
 	// EndedBy is the last operator that has aborted, rolled back or replaced the release; "" if none has.
 	EndedBy string `yaml:"endedBy,omitempty" json:"endedBy,omitempty"`
+	// Completed is when a release was completed that has been rolled back since; otherwise it is zero.
+	Completed time.Time `yaml:"completed,omitempty" json:"completed,omitzero"`
 	// Requests is the estimated number of requests during the release, and Failed that of the failed ones.
 	// Requests is 0 if the runner has counted none.
 	Requests int64 `yaml:"requests,omitempty" json:"requests"`
@@ -72,6 +75,27 @@ func (s ReleasedService) String() string {
 	return s.Name + " " + to
 }
 
+// Brings reports whether the release changes the service to a known version.
+func (s ReleasedService) Brings(version string) bool {
+	return version != "" && s.To == version && s.From != version
+}
+
+// Service returns the entry of a service; zero if the release does not change it.
+func (d Details) Service(name string) ReleasedService {
+	if i := slices.IndexFunc(d.Services, func(s ReleasedService) bool { return s.Name == name }); i >= 0 {
+		return d.Services[i]
+	}
+	return ReleasedService{}
+}
+
+// Changes reports whether the release changes the code or the configuration of a service.
+func (d Details) Changes(service string) bool { return d.Service(service).Name != "" }
+
+// IsTakenBack reports whether the release has ended with the old code.
+func (s Summary) IsTakenBack() bool {
+	return s.Result == string(GivenUp) || s.Result == textStatusRolledBack.English
+}
+
 // Summary returns the summary of the release.
 func (r *Record) Summary() Summary {
 	s := Summary{
@@ -84,6 +108,9 @@ func (r *Record) Summary() Summary {
 	}
 	wasGivenUp := false
 	for _, c := range r.Log {
+		if c.Status == Completed && r.State.Status != Completed {
+			s.Completed = c.At
+		}
 		switch c.Input {
 		case Begin:
 			s.By = c.By

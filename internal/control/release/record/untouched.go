@@ -74,7 +74,7 @@ func (r *Record) HasDeployedNothing(st *store.Status) bool {
 // isCorrectedBy reports whether the release has stopped without a deployment, and a plan deploys in another way.
 func (r *Record) isCorrectedBy(p *plan.Plan) bool {
 	hasStopped := r.State.Status == Failed || r.State.Status == Aborted
-	if !hasStopped && r.State.Status != Aborting || r.State.Deployed && !r.hasNoAcceptedDeployment() {
+	if !hasStopped && r.State.Status != Aborting || !r.HasChangedNoCode() {
 		return false
 	}
 	own, err := plan.ParseStage(r.Plan, r.Stage) // without the services that have joined

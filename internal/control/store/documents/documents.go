@@ -127,6 +127,13 @@ func (c Client) Replace(ctx context.Context, dataID, content, old string) error 
 // MaxAttempts limits how often a change is tried again after a conflict.
 const MaxAttempts = 10
 
+// Each conflict in [Client.Edit] is the success of another writer, and all channels write the index. So the attempts must
+// outnumber the writers, and their delays must spread them over more than the time of a request.
+const (
+	maxEditAttempts = 64
+	maxEditDelay    = time.Second
+)
+
 // Edit replaces a document that has several writers with the result of edit. It starts again after
 // a conflict.
 //
@@ -151,10 +158,10 @@ func (c Client) Edit(ctx context.Context, dataID string, edit func(text string) 
 		if err != nil || next == text {
 			return err
 		}
-		if err = c.write(ctx, dataID, next, text); !errors.Is(err, sdk.ErrConflict) || i == MaxAttempts {
+		if err = c.write(ctx, dataID, next, text); !errors.Is(err, sdk.ErrConflict) || i == maxEditAttempts {
 			return err
 		}
-		if !pause.For(ctx, sdk.RandomDelay(time.Duration(i)*10*time.Millisecond)) {
+		if !pause.For(ctx, sdk.RandomDelay(min(time.Duration(i*i)*10*time.Millisecond, maxEditDelay))) {
 			return errors.Join(err, context.Cause(ctx))
 		}
 	}

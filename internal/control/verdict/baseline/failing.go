@@ -8,7 +8,8 @@ const (
 	failingCount = 5
 )
 
-func (l Level) isFailing() bool {
+// IsFailing reports whether so many requests fail that the level shows an outage.
+func (l Level) IsFailing() bool {
 	if l.Of == messages {
 		return false
 	}
@@ -23,7 +24,7 @@ func (s Sample) WithoutOutage(later Sample) Sample {
 	for i, l := range s {
 		o := later.Of(l.Subject)
 		hasRecovered := o.Ended >= enoughRequests && improvement*o.FailureRate() < l.FailureRate()
-		if l.isFailing() && hasRecovered {
+		if l.IsFailing() && hasRecovered {
 			s[i].Ended = o.Ended
 			s[i].Failed = o.Failed
 			s[i].Left = o.Left
@@ -34,5 +35,5 @@ func (s Sample) WithoutOutage(later Sample) Sample {
 
 // FailsMoreThan reports whether a level fails, and at least half as often again as a usual one. That may be the zero Level.
 func (l Level) FailsMoreThan(usual Level) bool {
-	return l.isFailing() && l.FailureRate() >= 1.5*usual.FailureRate()
+	return l.IsFailing() && l.FailureRate() >= 1.5*usual.FailureRate()
 }

@@ -138,7 +138,7 @@ func TestTallyTakesItsPartOfALongInterval(t *testing.T) {
 
 func TestThresholdsOfLevels(t *testing.T) {
 	level := func(failed, ended int64) Level { return Level{Subject: orders, Failed: failed, Ended: ended} }
-	wantText(t, "true false false", level(5, 100).isFailing(), level(4, 10).isFailing(), level(5, 101).isFailing())
+	wantText(t, "true false false", level(5, 100).IsFailing(), level(4, 10).IsFailing(), level(5, 101).IsFailing())
 	wantText(t, "true false", level(75, 100).FailsMoreThan(level(1, 2)), level(74, 100).FailsMoreThan(level(1, 2)))
 	afterOutage := func(l Level) int64 { return Sample{level(50, 100)}.WithoutOutage(Sample{l})[0].Failed }
 	wantText(t, "4 50 50", afterOutage(level(4, 100)), afterOutage(level(5, 100)), afterOutage(level(0, 99)))

@@ -40,7 +40,7 @@ func TestSampleOfAnOutageRecovers(t *testing.T) {
 	order := Subject{"order", requests}
 	outage := Sample{{Subject: order, Ended: 200, Failed: 100}}
 	for failed, want := range map[int64]bool{0: false, 80: true} {
-		if got := outage.WithoutOutage(Sample{{Subject: order, Ended: 200, Failed: failed}})[0].isFailing(); got != want {
+		if got := outage.WithoutOutage(Sample{{Subject: order, Ended: 200, Failed: failed}})[0].IsFailing(); got != want {
 			t.Errorf("after %d later failures: got failing = %t, want %t", failed, got, want)
 		}
 	}

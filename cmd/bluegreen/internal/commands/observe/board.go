@@ -72,6 +72,9 @@ func writeBoard(out io.Writer, b *status.Board, isVerbose bool) {
 	} else if b.Timeline != nil {
 		writeRelease(out, b, isVerbose)
 	}
+	if b.Timeline == nil {
+		printer.WriteContention(out, b.Contention)
+	}
 	isRunning := b.Timeline != nil && !b.Release.State.Over()
 	writeChannelStatus(out, b.Status, isRunning && !isVerbose)
 	if m := b.Measured; m != nil && b.Channel.IsActive() {
@@ -141,6 +144,9 @@ func writeChannelStatus(out io.Writer, st *store.Status, isShort bool) {
 		rows = append(rows, []string{"Release:", strings.TrimSpace(ch.Release.ID + " stable " + ch.Release.Stable.String())})
 	}
 	rows = append(rows, []string{"Services:", strings.Join(ch.Services, ", ")})
+	if versions := status.RunningVersions(st); versions != "" {
+		rows = append(rows, []string{"Versions:", status.OneLine(versions)})
+	}
 	if ch.IsActive() {
 		rows = append(rows, []string{"When empty:", string(ch.WhenEmpty)})
 	}

@@ -26,9 +26,10 @@ func newGetCommand(g *session.Globals) *cobra.Command {
 		Use: "get [CHANNEL]", Short: "Show a channel with its colours and processes, or list all channels",
 		Long: `To look at a release, use "bluegreen status". This command is for the processes and rules of a channel.
 
-It prints the release as "status" does. It adds what blocks a step, the wanted and the measured
-traffic split, the processes of each colour, their drain certificates, and the latest events. During
-a release, processes without a problem share one line; --verbose lists them, and all steps.
+It prints the release as "status" does. It adds the version of each service, what blocks a step, the
+wanted and the measured traffic split, the processes of each colour, their drain certificates, and
+the latest events. During a release, processes without a problem share one line; --verbose lists
+them, and all steps. Without a channel, it also lists the unfinished releases and the waiting jobs.
 
 With --watch it updates the terminal in place; other outputs get one line for each change. It
 exits when the release ends, with the same exit code as "bluegreen status". Without a release it
@@ -43,11 +44,11 @@ runs until it is interrupted.`,
 				return client.WithStore(cmd.Context(), func(s *store.Store, _ *connect.Connection) error { return g.Out.PrintChannels(cmd.Context(), s) })
 			}
 			return client.WithStore(cmd.Context(), func(s *store.Store, _ *connect.Connection) error {
-				w := &channelWatcher{client: client, Watcher: status.NewWatcher(s, args[0]), isVerbose: isVerbose}
+				w := &channelWatcher{client: client, store: s, watcher: status.NewWatcher(s, args[0]), isVerbose: isVerbose}
 				if watch {
 					return w.watch(cmd.Context())
 				}
-				b, err := w.Look(cmd.Context())
+				b, err := w.look(cmd.Context())
 				if err != nil {
 					return err
 				}
@@ -69,10 +70,19 @@ runs until it is interrupted.`,
 
 // channelWatcher shows the board of one channel repeatedly.
 type channelWatcher struct {
-	*status.Watcher
+	watcher           *status.Watcher
+	store             *store.Store
 	client            *session.Client
 	isVerbose         bool
 	sawRunningRelease bool // the watcher has seen a release that was not over
+}
+
+func (w *channelWatcher) look(ctx context.Context) (*status.Board, error) {
+	b, err := w.watcher.Look(ctx)
+	if err == nil {
+		b.Contention = status.ReadContention(ctx, w.store, b.Channel.Name)
+	}
+	return b, err
 }
 
 // watch shows the channel until the release is over or ctx ends.
@@ -87,7 +97,7 @@ func (w *channelWatcher) watch(ctx context.Context) error {
 	}
 	defer end()
 	for {
-		b, err := w.Look(ctx)
+		b, err := w.look(ctx)
 		if ctx.Err() != nil {
 			return nil
 		}

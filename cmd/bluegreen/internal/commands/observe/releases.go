@@ -1,9 +1,11 @@
 package observe
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -22,15 +24,16 @@ import (
 )
 
 func newReleasesCommand(g *session.Globals) *cobra.Command {
-	client, sinceFlag := g.NewClient(), ""
+	client, sinceFlag, service := g.NewClient(), "", ""
 	cmd := &cobra.Command{
 		Use: "releases [CHANNEL]", Short: "List what was released, by whom, and with which result",
 		Long: `This command lists the releases of all channels, or of one, newest first. Each channel keeps its
 last 50. A row has the result, the author, the failed requests, and the changed services with
 their versions. The result names the operator that has stopped or replaced the release, if that
-is not its author. FAILED is an estimate, and counts the requests of users on both colours during
-the release. "bluegreen report" has the details of one release.`,
-		Example: "bluegreen releases --since 7d\nbluegreen releases checkout --since 2026-11-01 -o json",
+is not its author. For the rollback of a completed release, it always has the operator and the time.
+FAILED is an estimate, and counts the requests of users on both colours during the release.
+"bluegreen report" has the details of one release.`,
+		Example: "bluegreen releases --service order --since 7d\nbluegreen releases checkout --since 2026-11-01 -o json",
 		Args:    usage.AtMostArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			var since time.Time
@@ -38,17 +41,18 @@ the release. "bluegreen report" has the details of one release.`,
 				return err
 			}
 			return client.WithStore(cmd.Context(), func(s *store.Store, _ *connect.Connection) error {
-				return listReleases(cmd.Context(), g.Out, s, args, since)
+				return listReleases(cmd.Context(), g.Out, s, args, service, since)
 			})
 		},
 	}
 	cmd.Flags().StringVar(&sinceFlag, "since", "", "leave out the releases that ended earlier: a date, a time, or a duration before now, such as 7d")
+	cmd.Flags().StringVar(&service, "service", "", "list only the releases that have changed this service")
 	return client.Bind(cmd, session.ReadOnlyFlags)
 }
 
 // listReleases prints the releases of the named channel, or of all if named is empty. It prints what it has read before
 // it returns the error of a channel.
-func listReleases(ctx context.Context, out *printer.Printer, s *store.Store, named []string, since time.Time) (err error) {
+func listReleases(ctx context.Context, out *printer.Printer, s *store.Store, named []string, service string, since time.Time) (err error) {
 	channels := named
 	if len(named) == 0 {
 		if channels, err = s.Channels(ctx); err != nil {
@@ -59,22 +63,26 @@ func listReleases(ctx context.Context, out *printer.Printer, s *store.Store, nam
 	if err == nil && len(all) == 0 && len(named) > 0 {
 		_, err = s.Document(ctx, named[0])
 	}
+	all = slices.DeleteFunc(all, func(s record.Summary) bool { return service != "" && !s.Changes(service) })
 	switch {
 	case err != nil && len(all) == 0:
 	case out.IsStructured():
 		return errors.Join(err, out.Encode(append([]record.Summary{}, all...)))
 	case len(all) == 0:
-		out.Printf("%s\n", describeNoRelease(named, since))
+		out.Printf("%s\n", describeNoRelease(named, service, since))
 	default:
 		printer.WriteTable(out.Stdout, releaseTable(all, len(named) == 0))
 	}
 	return err
 }
 
-func describeNoRelease(named []string, since time.Time) string {
+func describeNoRelease(named []string, service string, since time.Time) string {
 	text := "no channel has had a release with a plan"
 	if len(named) > 0 {
 		text = "channel " + named[0] + " has had no release with a plan"
+	}
+	if service != "" {
+		text += " for service " + service
 	}
 	if !since.IsZero() {
 		text += " since " + message.Stamp(since)
@@ -86,11 +94,15 @@ func releaseTable(all []record.Summary, showsChannel bool) [][]string {
 	rows := [][]string{{"CHANNEL", "RELEASE", "RESULT", "BEGAN", "TOOK", "BY", "FAILED", "SERVICES", "WHY"}}
 	for _, s := range all {
 		result, duration, failed := status.ResultText(s), "", ""
-		if s.EndedBy != "" && s.EndedBy != s.By {
+		isUndone := !s.Completed.IsZero() && !s.Ended.IsZero()
+		if s.EndedBy != "" && (s.EndedBy != s.By || isUndone) {
 			result += " by " + s.EndedBy
 		}
+		if isUndone {
+			result += " at " + message.Stamp(s.Ended)
+		}
 		if !s.Ended.IsZero() {
-			duration = s.Ended.Sub(s.Began).Round(time.Second).String()
+			duration = cmp.Or(s.Completed, s.Ended).Sub(s.Began).Round(time.Second).String()
 		}
 		if s.Requests > 0 {
 			failed = fmt.Sprintf("%d of %d", s.Failed, s.Requests)

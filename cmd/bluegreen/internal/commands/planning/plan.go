@@ -121,7 +121,7 @@ func previewPlan(ctx context.Context, client *session.Client, stage *input.Stage
 		if len(e.Reports) == 0 {
 			client.WarnIfNoProcess(ctx, s)
 		}
-		releases := release.NewRunner(s, release.WithHostChecks(), client.ConfigFilesOption(stage.ConfigFiles), release.WithRejectedVersionsRefused(stage.RefusesAborted))
+		releases := release.NewRunner(s, release.WithHostChecks(), client.ConfigFilesOption(stage.ConfigFiles), release.WithJob(stage.Job))
 		if result.Apply, err = releases.PreviewBegin(ctx, stage.PlanText, stage.Stage); err != nil {
 			return err
 		}

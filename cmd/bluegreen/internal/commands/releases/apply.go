@@ -17,11 +17,9 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/notify"
 	"github.com/bluegreen-go/bluegreen/internal/control/plan/given"
 	"github.com/bluegreen-go/bluegreen/internal/control/release"
-	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
 	"github.com/bluegreen-go/bluegreen/internal/control/verdict"
 	"github.com/bluegreen-go/bluegreen/internal/input/value"
-	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 // applyFlags contains the flags of apply.
@@ -31,6 +29,8 @@ type applyFlags struct {
 	shouldReplace       bool
 	otherReleaseTimeout time.Duration
 }
+
+func (f *applyFlags) waits() bool { return f.otherReleaseTimeout > 0 }
 
 func (f *applyFlags) addBeginFlags(cmd *cobra.Command) {
 	cmd.Flags().BoolVar(&f.shouldReplace, "replace", false, "replace the channel's release if it is aborted, paused, has failed or has no runner, or if this plan changes its versions")
@@ -48,7 +48,8 @@ work the same way.
 
 --set gives a service its version, so the file needs neither release nor deploy.versions. The name
 then follows from the versions, unless --release gives it. With --set, a version that a gate has
-aborted is refused, unless you add --allow-aborted.
+aborted in any channel is refused, unless you add --allow-aborted. The name of a completed release
+is refused in --release while a later release of its services is in force.
 
 The release does not depend on this process. If the process exits, run the same command again,
 or "bluegreen run CHANNEL" next to that file, on any machine; several may run at the same time.
@@ -64,9 +65,14 @@ runner is interrupted, it first takes the share from new code that nobody has ac
 
 In a pipeline, add --fail-fast: apply then exits 10 when the release stays aborted or has failed,
 instead of waiting for an operator. --wait makes it wait for another release that uses the
-channel or one of its services. --replace starts a hotfix instead of a release that is aborted,
-paused, has failed or has no runner; the hotfix continues with the colour that is drained.
-A plan that keeps the release name and changes deploy.versions also replaces a running release.
+channel or one of its services. Waiting jobs begin in the order in which they came; a revert and
+the fix of an outage go first. A job exits 5 if a later one has released its services meanwhile.
+
+--replace starts a hotfix instead of a release that is aborted, paused, has failed or has no
+runner; the hotfix continues with the colour that is drained. A plan that keeps the release name
+and changes deploy.versions also replaces a running release. With --set, the command or its file
+must name each service that the replaced release changes. It then also replaces a release that
+waits for an operator; with --wait, it replaces neither that nor a paused one.
 
 A plan with stages runs stage by stage. A stage starts after the previous one was completed with
 the same text; completed stages are skipped. --stage runs one stage only, even if the plan
@@ -102,6 +108,7 @@ requires a manual start.`,
 // applyStages runs the stages one after the other.
 func applyStages(ctx context.Context, r *runner, stages []*input.Stage, f applyFlags) error {
 	for _, stage := range stages {
+		stage.Job.Waits = f.waits()
 		if stage.Previous != nil && !r.client.IsDryRun {
 			if err := checkStageCompleted(ctx, r.forStage(stage.Previous), stage.Previous, stage.ConfigFiles); err != nil {
 				return err
@@ -134,18 +141,7 @@ func applyStage(ctx context.Context, r *runner, stage *input.Stage, f applyFlags
 			r.give(given.Of(stage.Plan))
 		}
 		b := &beginning{r.client, s, releases, stage, f}
-		var stored *record.Record
-		err := b.retryWhileInUse(ctx, func() (err error) {
-			if stored, err = b.findStored(ctx); err != nil || stored != nil {
-				return err
-			}
-			if err = b.begin(ctx); errors.Is(err, record.ErrRuns) || errors.Is(err, sdk.ErrConflict) {
-				if twin, findErr := b.findStored(ctx); findErr == nil && twin != nil { // another run of this job was faster
-					stored, err = twin, nil
-				}
-			}
-			return err
-		})
+		stored, err := b.beginInTurn(ctx, b.findStored, stage.Job.Line)
 		switch isCompleted := stored != nil && stored.State.Over(); {
 		case errors.Is(err, release.ErrUnchanged):
 			r.client.Out.Logf("%v\n", err)

@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
-	"time"
 
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/exit"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/input"
@@ -13,13 +11,10 @@ import (
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/session"
 	"github.com/bluegreen-go/bluegreen/internal/control/preflight/preview"
 	"github.com/bluegreen-go/bluegreen/internal/control/release"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/queue"
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/control/status/timeline"
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
-	"github.com/bluegreen-go/bluegreen/internal/control/store/transition"
-	"github.com/bluegreen-go/bluegreen/internal/message"
-	"github.com/bluegreen-go/bluegreen/internal/wait/pause"
-	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 // beginning stores the release of one stage, or finds that it is stored already.
@@ -40,7 +35,7 @@ func (b *beginning) findStored(ctx context.Context) (*record.Record, error) {
 	if err != nil || rec.Release() != b.stage.Release || rec.Stage != b.stage.Stage || rec.State.Status == record.GivenUp {
 		return nil, nil
 	}
-	if b.flags.shouldReplace && rec.IsAmendedBy(b.stage.Plan) {
+	if b.flags.shouldReplace && rec.IsAmendedBy(b.stage.Plan) || b.releases.BeginsAgain(ctx, rec) {
 		return nil, nil
 	}
 	warnings, err := b.releases.CheckRepeat(ctx, rec, b.stage.PlanText)
@@ -50,16 +45,22 @@ func (b *beginning) findStored(ctx context.Context) (*record.Record, error) {
 	return rec, err
 }
 
-// begin makes one attempt to store the release.
-func (b *beginning) begin(ctx context.Context) error {
-	stage, begin := b.stage, b.releases.BeginStage
+// checkMayStart returns an error if the flags do not allow the stage to begin.
+func (b *beginning) checkMayStart() error {
 	switch {
-	case stage.IsManual && b.flags.stage == "" && !b.client.IsDryRun:
-		return fmt.Errorf("stage %s: %w: start the stage with --stage %s", stage.Stage, exit.ErrNeedsOperator, stage.Stage)
+	case b.stage.IsManual && b.flags.stage == "" && !b.client.IsDryRun:
+		return fmt.Errorf("stage %s: %w: start the stage with --stage %[1]s", b.stage.Stage, exit.ErrNeedsOperator)
 	case b.flags.shouldReplace && b.client.IsDryRun:
 		return exit.Usagef("apply: --replace cannot be combined with --dry-run, because --replace may abort the release; \"bluegreen plan\" shows what the replacement changes")
-	case b.flags.shouldReplace:
-		begin = b.releases.Replace
+	}
+	return nil
+}
+
+// begin makes one attempt to store the release.
+func (b *beginning) begin(ctx context.Context, releases *release.Runner) error {
+	stage, begin := b.stage, releases.BeginStage
+	if b.flags.shouldReplace {
+		begin = releases.Replace
 	}
 	rec, err := begin(ctx, stage.PlanText, stage.Stage)
 	if err != nil {
@@ -89,59 +90,15 @@ func (b *beginning) logRisksWithoutRamp() {
 	}
 }
 
-// beginRetryInterval is the time between two attempts to begin a release that waits for another one.
-const beginRetryInterval = 2 * time.Second
-
-// retryWhileInUse repeats an attempt while another release uses the channel or one of its services,
-// until the time of --wait is over. It always waits for a release that rolls back by itself.
-func (b *beginning) retryWhileInUse(ctx context.Context, attempt func() error) error {
-	for deadline, logged := time.Now().Add(b.flags.otherReleaseTimeout), ""; ; {
-		err := attempt()
-		rule, isRefused := errors.AsType[*transition.RuleError](err)
-		if isInUse := errors.Is(err, record.ErrRuns) || errors.Is(err, sdk.ErrConflict) || isRefused && rule.Rule == transition.RuleS3; !isInUse {
-			return err
-		}
-		limit, interval := "", beginRetryInterval
-		if !errors.Is(err, release.ErrRollingBack) {
-			err = b.withUnattendedReleases(ctx, err)
-			limit, interval = " until "+message.Stamp(deadline)+" at the latest", min(interval, time.Until(deadline))
-		}
-		if b.client.IsDryRun || interval <= 0 {
-			return err
-		}
-		if logged != err.Error() {
-			logged = err.Error()
-			b.client.Out.Logf("waiting%s: %s\n", limit, logged)
-			b.client.Activity.Set("waiting: "+logged, 0)
-		}
-		if !pause.For(ctx, interval) {
-			return context.Cause(ctx)
-		}
+// enterQueue gives a job its place. Without a place, the job only loses its order, so a failure is no error.
+func enterQueue(ctx context.Context, client *session.Client, s *store.Store, job queue.Job) *queue.Place {
+	if client.IsDryRun {
+		return nil
 	}
-}
-
-// withUnattendedReleases adds to a refusal which of the releases in the way no process runs.
-func (b *beginning) withUnattendedReleases(ctx context.Context, refusal error) error {
-	channels := []string{b.stage.Channel}
-	doc, docErr := b.store.Document(ctx, b.stage.Channel)
-	if ix, err := b.store.Index(ctx); err == nil && docErr == nil {
-		for _, service := range slices.Concat(doc.Services, b.stage.Add) {
-			if owner := ix.Owners[service]; owner != "" && !slices.Contains(channels, owner) {
-				channels = append(channels, owner)
-			}
-		}
+	job.By = client.Author
+	place, err := queue.Enter(ctx, s, job)
+	if err != nil && ctx.Err() == nil {
+		client.Out.Logf("warning: this job has no place among the waiting ones: %v\n", err)
 	}
-	for _, channel := range channels {
-		rec, err := b.releases.Get(ctx, channel)
-		if err != nil {
-			continue
-		}
-		if gone, ok := errors.AsType[*release.UnattendedError](b.releases.Attended(ctx, rec)); ok {
-			refusal = fmt.Errorf("%w; %w", refusal, gone)
-			if channel == b.stage.Channel && gone.Controller == "" && !b.flags.shouldReplace {
-				refusal = fmt.Errorf("%w; to replace it with this plan, add --replace", refusal)
-			}
-		}
-	}
-	return refusal
+	return place
 }

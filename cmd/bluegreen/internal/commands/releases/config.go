@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -82,16 +83,17 @@ func applyConfig(ctx context.Context, r *runner, stage *input.Stage, f applyFlag
 		}
 		p := &previews[0]
 		p.Write(r.client.Out.Stderr)
-		b := &beginning{r.client, s, releases, stage, f}
-		err = b.retryWhileInUse(ctx, func() error {
+		findSameContent := func(ctx context.Context) (*record.Record, error) {
 			rec, err := releases.Get(ctx, stage.Channel)
 			isRunning := err == nil && !rec.State.Over() && rec.ParsedPlan().IsConfigOnly() &&
 				slices.ContainsFunc(rec.Facts.Config, func(c record.ConfigChange) bool { return c.Name == p.Name && c.After == p.After })
 			if isRunning && !f.shouldReplace {
-				return nil
+				return rec, nil
 			}
-			return b.begin(ctx)
-		})
+			return nil, nil
+		}
+		b := &beginning{r.client, s, releases, stage, f}
+		_, err = b.beginInTurn(ctx, findSameContent, func(flags ...string) string { return "this command with " + strings.Join(flags, " ") })
 		if err != nil {
 			return r.acceptUnchanged(err)
 		}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -12,6 +13,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/session"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/usage"
 	"github.com/bluegreen-go/bluegreen/internal/control/release"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/queue"
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
 	"github.com/bluegreen-go/bluegreen/internal/message"
@@ -20,9 +22,9 @@ import (
 
 func newRollbackCommand(g *session.Globals) *cobra.Command {
 	r := newRunner(g.NewClient())
-	var isDryRun, isConditional bool
+	back, service := &rollback{runner: r}, ""
 	cmd := &cobra.Command{
-		Use: "rollback CHANNEL [RELEASE]", Short: "Take users off the new code by the quickest way, from any state",
+		Use: "rollback CHANNEL [RELEASE] | rollback --service SERVICE", Short: "Take users off the new code by the quickest way, from any state",
 		Long: `This command reverts the last release of the channel, and first says how. While a colour still
 has the old code, that colour gets all traffic at once. Otherwise the command deploys the old code
 to one colour and gives it all traffic. Then it restores the other colour. It has no gates and no
@@ -43,25 +45,48 @@ It also restores the configuration documents of the release. If one was edited a
 it needs --force, which discards the edit. It needs --force too if a released service has got
 another version or has left the channel since then, or if Nacos has lost the channel's rules.
 
-In a pipeline, name the release: the command then refuses to revert another one. For an older
-release, it prints the versions that lead back. With --if-faulty, it rolls back only after an
-abort by a gate, a failed deployment, or a runner that was interrupted before the new code was
-accepted. It leaves every other stop to an operator, and exits 0. It exits 10 if the drained
-colour does worse with the old code too, and gives that colour no traffic.`,
+A name selects an earlier release, and --service the last release of a service, in any channel.
+An earlier release must be completed, and its services must still run its versions. It must not
+have changed configuration, added or removed a service, or used a controller. For other releases,
+the command prints the versions that lead back. The command names the later releases of direct
+callers, producers and consumers, and then asks if it runs in a terminal. If another release holds
+the services, it says how to end that one; with --wait, it waits, and goes before all waiting jobs.
+
+In a pipeline, name the release. With --if-faulty, the command rolls back only the last release,
+and only after an abort by a gate, a failed deployment, or a runner that was interrupted before the
+new code was accepted. It leaves every other stop to an operator, and exits 0. It exits 10 if the
+drained colour does worse with the old code too, and gives that colour no traffic.`,
 		Example: `bluegreen rollback checkout --note "wrong totals"
-bluegreen rollback checkout --dry-run`,
-		Args: usage.RequireFirstArg("CHANNEL", 2),
+bluegreen rollback --service order --dry-run`,
+		Args: func(cmd *cobra.Command, args []string) error {
+			if cmd.Flags().Changed("service") {
+				if service == "" || len(args) > 1 {
+					return exit.Usagef("rollback: --service needs the name of a service, and selects the release itself")
+				}
+				return nil
+			}
+			return usage.RequireFirstArg("CHANNEL", 2)(cmd, args)
+		},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return r.withReleaseRunner(cmd.Context(), func(s *store.Store, releases *release.Runner) error {
-				if isConditional {
+				if back.isConditional {
 					releases = releases.Unasked()
 				}
-				return (&rollback{r, s, releases, args[0], append(args, "")[1], isDryRun, isConditional}).execute(cmd.Context())
+				args = append(args, "", "")
+				back.store, back.releases, back.channel, back.release = s, releases, args[0], args[1]
+				if service != "" {
+					if isDone, err := back.selectByService(cmd.Context(), service); isDone || err != nil {
+						return err
+					}
+				}
+				return back.execute(cmd.Context())
 			})
 		},
 	}
-	cmd.Flags().BoolVar(&isDryRun, "dry-run", false, "show what the rollback would do, and change nothing")
-	cmd.Flags().BoolVar(&isConditional, "if-faulty", false, "roll back only if a gate has aborted the release, a deployment has failed, or the runner has left unaccepted code")
+	cmd.Flags().BoolVar(&back.isDryRun, "dry-run", false, "show what the rollback would do, and change nothing")
+	cmd.Flags().BoolVar(&back.isConditional, "if-faulty", false, "roll back only if a gate has aborted the release, a deployment has failed, or the runner has left unaccepted code")
+	cmd.Flags().StringVar(&service, "service", "", "undo the last release of this service, as a whole")
+	cmd.Flags().DurationVar(&back.otherReleaseTimeout, "wait", 0, "how long to wait for another release that uses the channel or one of its services")
 	r.addPlanFlags(cmd)
 	return r.bindCommand(cmd, session.RunReleaseFlags)
 }
@@ -75,7 +100,13 @@ type rollback struct {
 	release  string // "": the last one
 	isDryRun bool
 	// isConditional means that only a faulty release is rolled back.
-	isConditional bool
+	isConditional       bool
+	otherReleaseTimeout time.Duration
+
+	waiting     *waiting     // nil until a completed release is selected
+	place       *queue.Place // nil unless the rollback waits
+	isConfirmed bool
+	hasBegun    bool // the rollback is stored
 }
 
 func (r *rollback) execute(ctx context.Context) error {
@@ -98,15 +129,29 @@ func (r *rollback) execute(ctx context.Context) error {
 	case r.isConditional && (manual != nil || !r.releases.IsFaulty(ctx, rec)):
 		return r.leaveUnchanged(fmt.Sprintf("no abort by a gate and no failed deployment needs a rollback; see \"bluegreen status %s\"", r.channel))
 	case isAnother:
-		return r.refuseOlderRelease(ctx)
+		earlier, err := r.findEarlier(ctx)
+		if earlier == nil {
+			return err
+		}
+		return r.undoCompleted(ctx, earlier)
 	case manual != nil:
 		return r.shiftByHand(ctx, manual)
 	case rec.State.Status == record.GivenUp && !rec.State.IsAbandoned:
 		return r.confirmOldCode(ctx, rec)
+	case rec.State.Status == record.Completed:
+		return r.undoCompleted(ctx, rec)
 	}
+	return r.undo(ctx, rec)
+}
+
+// undo shows and executes the rollback of a release.
+func (r *rollback) undo(ctx context.Context, rec *record.Record) error {
 	p, err := r.releases.PreviewRollback(ctx, r.channel)
 	if err == nil {
 		err = r.printPreview(p)
+	}
+	if err == nil {
+		err = r.confirm(ctx, p)
 	}
 	if err != nil {
 		return err
@@ -135,6 +180,10 @@ func (r *rollback) begin(ctx context.Context, p *release.RollbackPreview) (*reco
 	if done.AbortError != nil {
 		r.client.Out.Logf("%v\n", done.AbortError)
 	}
+	if done.Record != nil {
+		r.hasBegun = true
+		r.leaveQueue(ctx)
+	}
 	return done.Record, err
 }
 
@@ -156,18 +205,7 @@ func (r *rollback) runHere(ctx context.Context, p *release.RollbackPreview) erro
 	return nil
 }
 
-// refuseOlderRelease returns the error for a release that is not the last one, with the plan that undoes it.
-func (r *rollback) refuseOlderRelease(ctx context.Context) error {
-	remedy := fmt.Sprintf("see \"bluegreen status %s\"", r.channel)
-	if older, err := r.releases.Find(ctx, r.channel, r.release); err == nil && older.WayBack() != "" {
-		remedy = "to undo it, apply a plan with " + older.WayBack()
-	} else if errors.Is(err, record.ErrNoRelease) {
-		remedy += "; to take one service back, apply a plan with its old version in deploy.versions"
-	}
-	return fmt.Errorf("rollback: %w: %s is not the last release of channel %s; nothing was changed; %s", record.ErrIllegal, r.release, r.channel, remedy)
-}
-
-// leaveUnchanged says why --if-faulty rolls nothing back.
+// leaveUnchanged says why the command rolls nothing back.
 func (r *rollback) leaveUnchanged(why string) error {
 	r.client.Out.Logf("%s: nothing was changed: %s\n", r.channel, why)
 	return nil
@@ -199,7 +237,7 @@ func (r *rollback) shiftWithoutDeployment(ctx context.Context, p *release.Rollba
 	if _, err := r.begin(ctx, p); err != nil {
 		return err
 	}
-	return r.newDeploymentError(p, fmt.Sprintf("run \"bluegreen rollback %s\" where you run apply", r.channel))
+	return r.newDeploymentError(p, fmt.Sprintf("run \"bluegreen rollback %s\" where you run apply", strings.TrimSpace(r.channel+" "+r.release)))
 }
 
 // offerDeployment is like shiftWithoutDeployment, but does the rest if an operator accepts the stored deployment.

@@ -30,7 +30,7 @@ type runner struct {
 	events          *eventLog
 	shouldFailFast  bool // see [release.WithFailFast]
 	acceptsCommands bool
-	refusesAborted  bool   // see [input.Stage]
+	job             release.Job
 	planFile        string // has commands that this host may execute
 	appliedFile     string // for the advice; "": unknown
 	configFiles     map[string]string
@@ -59,7 +59,7 @@ func (r *runner) forStage(s *input.Stage) *runner {
 	r.events.lastSkippedRevision = 0 // each stage has its own revisions
 	return &runner{
 		client: r.client.ForStage(s.Nacos), events: r.events, shouldFailFast: r.shouldFailFast, acceptsCommands: r.acceptsCommands,
-		refusesAborted: s.RefusesAborted, configFiles: s.ConfigFiles, appliedFile: r.appliedFile,
+		job: s.Job, configFiles: s.ConfigFiles, appliedFile: r.appliedFile,
 	}
 }
 
@@ -71,7 +71,7 @@ func (r *runner) withReleaseRunner(ctx context.Context, f func(s *store.Store, r
 		return f(s, release.NewRunner(s, release.WithAuthor(r.client.Author), release.WithFailFast(r.shouldFailFast), release.WithLogger(printer.SentenceLogger(slog.LevelInfo, r.events.logNotice)),
 			release.WithMigration(handover.Migrate), release.WithHostChecks(), release.WithCommands(r.client.Commands), release.WithEventObserver(r.events.logEvent),
 			release.WithObserver(r.logChange), release.WithGateObserver(r.events.logGate), r.client.ConfigFilesOption(r.configFiles),
-			release.WithRejectedVersionsRefused(r.refusesAborted), release.WithSuspensionAtEnd()))
+			release.WithJob(r.job), release.WithSuspensionAtEnd()))
 	})
 }
 

@@ -3,6 +3,7 @@ package releases
 import (
 	"cmp"
 	"context"
+	"errors"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -28,14 +29,18 @@ func newStatusCommand(g *session.Globals) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "status CHANNEL", Short: "Show the state of a release, its trouble and the next action",
 		Long: `This command shows any trouble, how users fare, what the release does, the time left and the next
-action. It exits 0 if the release is completed, 9 while it runs, 10 if a person has to act (it
-waits, is paused, has failed or was aborted, has no plan, or no process runs it), and 11 if it was
-given up or rolled back.`,
+action. It also names the releases of other channels that hold its services, and the waiting jobs.
+It exits 0 if the release is completed, 9 while it runs, 10 if a person has to act (it waits, is
+paused, has failed or was aborted, has no plan, or no process runs it), and 11 if it was given up
+or rolled back.`,
 		Example: "bluegreen status checkout",
 		Args:    usage.ExactArgs("CHANNEL"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return client.WithStore(cmd.Context(), func(s *store.Store, conn *connect.Connection) error {
 				rec, manual, err := readRelease(cmd.Context(), s, args[0])
+				if (manual != nil || errors.Is(err, record.ErrNoRelease)) && !g.Out.IsStructured() {
+					printer.WriteContention(g.Out.Stdout, status.ReadContention(cmd.Context(), s, args[0]))
+				}
 				if err != nil {
 					return err
 				}
@@ -50,6 +55,7 @@ given up or rolled back.`,
 				if b.Status != nil && len(b.Processes) == 0 {
 					client.WarnIfNoProcess(cmd.Context(), s)
 				}
+				b.Contention = status.ReadContention(cmd.Context(), s, args[0])
 				release.NewRunner(s).ReadDeadLetters(cmd.Context(), b.Release)
 				if writeErr != nil && !b.Release.State.Over() { // a living runner cannot write its heartbeat either
 					b.Unattended = message.Text(status.Line(writeErr) + "; no traffic can shift, and a runner may have decided more than this shows")
@@ -107,7 +113,8 @@ func printRelease(out *printer.Printer, b *status.Board, isVerbose bool) error {
 			Possible   []record.Input    `json:"possible,omitempty"`
 			Services   timeline.Services `json:"services,omitzero"`
 			Blockers   []string          `json:"blockers,omitempty"`
-		}{b.Release.ForDisplay(), b.Unattended, b.Health, b.JudgedBy, b.JudgedAt, b.Timeline.Users, b.Harm, faults, b.Legal(), b.Timeline.Services, b.Timeline.Blocked.Lines()}), result)
+			Contention status.Contention `json:"contention,omitzero"`
+		}{b.Release.ForDisplay(), b.Unattended, b.Health, b.JudgedBy, b.JudgedAt, b.Timeline.Users, b.Harm, faults, b.Legal(), b.Timeline.Services, b.Timeline.Blocked.Lines(), b.Contention}), result)
 	}
 	printer.WriteSummary(out.Stdout, b, isVerbose)
 	return result

@@ -1,0 +1,172 @@
+package releases
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/internal/control/release"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/queue"
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
+	"github.com/bluegreen-go/bluegreen/internal/control/status"
+	"github.com/bluegreen-go/bluegreen/internal/message"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// turn is the wait of one apply for the releases and the jobs before it.
+type turn struct {
+	*beginning
+
+	line         func(flags ...string) string
+	place        *queue.Place // nil in a dry run, and if the queue cannot be written
+	kind         queue.Kind
+	isClassified bool
+	claimed      error // the last refusal, if another channel has caused it
+}
+
+// beginInTurn stores the release when its turn has come. If findStored returns a release, the job continues that one
+// instead, and beginInTurn returns it. line returns the command with further flags.
+func (b *beginning) beginInTurn(ctx context.Context, findStored func(context.Context) (*record.Record, error), line func(flags ...string) string) (stored *record.Record, err error) {
+	if stored, err = findStored(ctx); err != nil || stored != nil {
+		return stored, err
+	}
+	if err := b.checkMayStart(); err != nil {
+		return nil, err
+	}
+	t := &turn{beginning: b, line: line}
+	t.place = enterQueue(ctx, b.client, b.store, queue.Job{Channel: b.stage.Channel, Release: b.stage.Release, Changes: release.NamedServices(b.stage.Plan)})
+	if t.place != nil {
+		defer func() { t.place.Leave(ctx, stored == nil && err == nil && t.kind != queue.Revert) }()
+	}
+	w := &waiting{client: b.client, store: b.store, deadline: time.Now().Add(b.flags.otherReleaseTimeout)}
+	for {
+		o, err := t.attempt(ctx)
+		if o == nil {
+			return nil, err
+		}
+		if twin, err := findStored(ctx); err == nil && twin != nil { // another run of this job was faster
+			return twin, nil
+		}
+		if err := w.pauseFor(ctx, o); err != nil {
+			return nil, err
+		}
+		if stored, err = findStored(ctx); err != nil || stored != nil {
+			return stored, err
+		}
+	}
+}
+
+// attempt begins the release, or returns what it must wait for, or an error.
+func (t *turn) attempt(ctx context.Context) (*obstacle, error) {
+	position, err := t.checkPosition(ctx)
+	if err != nil {
+		return nil, err
+	}
+	o := &obstacle{Waiting: position.Ahead}
+	if len(position.Ahead) > 0 {
+		o.Holders = t.readHolders(ctx)
+		if t.classify(ctx, o.Holders); t.kind != "" || t.takesOver(ctx, o.Holders) {
+			o.Waiting = nil
+		}
+	}
+	if len(o.Waiting) > 0 {
+		o.refusal = fmt.Errorf("channel %s: %w", t.stage.Channel, errJobsAhead)
+		// A job may have been killed. That takes a minute to find out, and must not make the next one fail.
+		o.isBrief = !position.IsCertain && !t.flags.waits() && (len(o.Holders) == 0 || isRollingBack(o.Holders))
+	} else if o.refusal = t.beginUnlessClaimed(ctx, position.Overtaken); isInUse(o.refusal) {
+		o.Holders = t.readHolders(ctx)
+		o.isBrief = errors.Is(o.refusal, release.ErrRollingBack) || isRollingBack(o.Holders)
+	} else {
+		return nil, o.refusal
+	}
+	if t.place != nil && (t.flags.waits() || o.isBrief) {
+		t.classify(ctx, o.Holders)
+		t.place.Update(ctx, t.kind, findStalled(o.Holders) != nil)
+	}
+	o.next = t.advise(ctx, o)
+	return o, nil
+}
+
+// beginUnlessClaimed makes an attempt, unless another channel still holds a service. An attempt reads all reports.
+func (t *turn) beginUnlessClaimed(ctx context.Context, overtaken []queue.Begun) error {
+	isForeign := func(h status.Holder) bool { return h.Channel != t.stage.Channel }
+	if t.claimed != nil && slices.ContainsFunc(t.readHolders(ctx), isForeign) {
+		return t.claimed
+	}
+	err := t.begin(ctx, t.releases.After(overtaken))
+	if t.claimed = nil; isClaimed(err) {
+		t.claimed = err
+	}
+	return err
+}
+
+// errJobsAhead has the exit code of a release in the way.
+var errJobsAhead = message.Error(message.Text("other jobs go first"), record.ErrRuns)
+
+func (t *turn) checkPosition(ctx context.Context) (queue.Turn, error) {
+	if t.place == nil {
+		return queue.Turn{}, nil
+	}
+	return t.place.Check(ctx)
+}
+
+func (t *turn) readHolders(ctx context.Context) []status.Holder {
+	return status.ReadHolders(ctx, t.store, t.stage.Channel, t.stage.Add...)
+}
+
+// classify finds out once whether the job goes first. That reads the reports, so a job that need not wait skips it.
+func (t *turn) classify(ctx context.Context, holders []status.Holder) {
+	if t.isClassified {
+		return
+	}
+	var active []*sdk.Channel
+	for _, h := range holders {
+		if h.Channel != t.stage.Channel {
+			active = append(active, h.Rules)
+		}
+	}
+	t.kind, t.isClassified = t.releases.Urgency(ctx, t.stage.Plan, active), true
+}
+
+// ownRelease returns the unfinished release of the job's channel, or nil.
+func (t *turn) ownRelease(holders []status.Holder) *record.Record {
+	if len(holders) == 0 || holders[0].Channel != t.stage.Channel {
+		return nil
+	}
+	return holders[0].Record
+}
+
+// takesOver reports whether the job may replace the release in its way. The jobs before it may all be waiting for that.
+// A plan with the name of that release gets its answer at once too.
+func (t *turn) takesOver(ctx context.Context, holders []status.Holder) bool {
+	last := t.ownRelease(holders)
+	return last != nil && t.flags.shouldReplace && (last.Release() == t.stage.Release || t.releases.MayReplace(ctx, last, t.stage.Plan))
+}
+
+// advise returns the next command, or "".
+func (t *turn) advise(ctx context.Context, o *obstacle) string {
+	last, stalled := t.ownRelease(o.Holders), findStalled(o.Holders)
+	isOwnWork := last != nil && slices.ContainsFunc(release.NamedServices(t.stage.Plan), last.DeploysService)
+	switch {
+	case o.isBrief, isOwnWork && errors.Is(o.refusal, release.ErrNotReplaced): // that refusal has the line
+		return ""
+	case last != nil && !t.flags.shouldReplace && t.releases.MayReplace(ctx, last, t.stage.Plan):
+		return fmt.Sprintf("%s (replaces release %s)", t.line("--replace"), last.Release())
+	case stalled != nil && isAbandoned(stalled):
+		return stalled.Timeline.Next.Text(stalled.Channel)
+	case stalled != nil && stalled.Record == nil && !stalled.Rules.IsActive():
+		return adviseToEnd(stalled)
+	case !t.flags.waits():
+		return t.line("--wait 1h") + " (waits for its turn)"
+	case len(o.Holders) > 0:
+		return "bluegreen status " + o.Holders[0].Channel
+	}
+	return "bluegreen get"
+}
+
+// isAbandoned reports whether a release has stopped, and no operator holds it on purpose. Any team may then move it on.
+func isAbandoned(h *status.Holder) bool {
+	return h.Record != nil && h.Status != record.Paused && h.Status != record.Waiting && h.Timeline.Next.Command != ""
+}
