@@ -39,8 +39,8 @@ func TestJobsAreCancelledRepeatedAndOvertaken(t *testing.T) {
 		checkContainsAll(t, d.applyAndCancel(writeVersionPlan(t, "r1", "v2", "note: edited\n")), "warning: the plan was edited",
 			"deploy the new code to blue (40s)\n", "    waits for: order/blue", "remedy: check that the deployment restarts")
 
-		if _, _, log := d.run("apply --wait 1m " + second); !strings.Contains(strings.Split(log, "\n")[0], "no process runs release r1") || strings.Contains(log, "Nacos") {
-			t.Errorf("want the missing runner in the first line, and no word about Nacos:\n%s", log)
+		if _, _, log := d.run("apply --wait 1m " + second); !strings.HasSuffix(strings.Split(log, "\n")[1], "no process runs it") || strings.Contains(log, "Nacos") {
+			t.Errorf("want the missing runner in the first notice, and no word about Nacos:\n%s", log)
 		}
 		job := d.runInBackground("apply --replace " + second)
 		d.deployManually(sdk.Blue, "v3")
@@ -49,7 +49,7 @@ func TestJobsAreCancelledRepeatedAndOvertaken(t *testing.T) {
 		d.expectExit("apply "+second, exit.OK, "still in force")
 		d.expectExit("apply "+writeVersionPlan(t, "r2", "v4", ""), exit.Refused, "has other content")
 		d.expectExit("plan "+writeVersionPlan(t, "r2", "v4", ""), exit.OK, "apply would refuse this plan", "give it a new name")
-		d.expectExit("rollback checkout order", exit.Refused, "to take one service back")
+		d.expectExit("rollback checkout order", exit.Refused, "--service selects the last release of a service")
 		d.expectExit("rollback checkout r1", exit.Refused, "r1 is not the last release")
 		d.Upgrade(sdk.Green, "v1")
 		<-time.After(time.Minute)

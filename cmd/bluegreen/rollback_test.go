@@ -76,7 +76,7 @@ func TestHotfixRollbackAndReports(t *testing.T) {
 		checkContainsAll(t, <-pipeline, fmt.Sprint("exit ", exit.NeedsOperator), "r1 is aborted")
 
 		hotfix := writePlanFile(t, strings.Replace(shortPlan, "r1", "r2", 1))
-		d.expectExit("apply "+hotfix, exit.Refused, "a release is already running", "use a lane: bluegreen lane set")
+		d.expectExit("apply "+hotfix, exit.Refused, "a release is already running", "begun by ann@desk, is aborted", "--replace (replaces release r1)")
 		checkContainsAll(t, d.mustRun("plan "+hotfix), "replaces the unfinished release r1, so apply needs --replace\napply --replace would begin\n")
 		otherColor := d.mustRun("plan " + writePlanFile(t, strings.NewReplacer("r1", "r2", "first: blue", "first: green").Replace(shortPlan)))
 		if strings.Contains(otherColor, "refuse") || strings.Index(otherColor, "drain blue") > strings.Index(otherColor, "drain green") {

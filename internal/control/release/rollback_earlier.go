@@ -94,7 +94,7 @@ func (p past) isNewestOfChannel(s record.Summary) bool {
 }
 
 var warnLaterRelease = message.Declare("rollback.later-release",
-	"release %s of channel %s, by %s, has changed %s since then; that service works with the code that this rollback removes")
+	"release %s of channel %s, by %s, has changed %s since then; that service may need the code that this rollback removes")
 
 // addLaterReleases adds a warning for each later release in force that has changed a direct caller, producer or consumer
 // of the services of a completed release.

@@ -20,6 +20,7 @@ type turn struct {
 	*beginning
 
 	line         func(flags ...string) string
+	deadline     time.Time
 	place        *queue.Place // nil in a dry run, and if the queue cannot be written
 	kind         queue.Kind
 	isClassified bool
@@ -35,25 +36,22 @@ func (b *beginning) beginInTurn(ctx context.Context, findStored func(context.Con
 	if err := b.checkMayStart(); err != nil {
 		return nil, err
 	}
-	t := &turn{beginning: b, line: line}
+	t := &turn{beginning: b, line: line, deadline: time.Now().Add(b.flags.otherReleaseTimeout)}
 	t.place = enterQueue(ctx, b.client, b.store, queue.Job{Channel: b.stage.Channel, Release: b.stage.Release, Changes: release.NamedServices(b.stage.Plan)})
 	if t.place != nil {
 		defer func() { t.place.Leave(ctx, stored == nil && err == nil && t.kind != queue.Revert) }()
 	}
-	w := &waiting{client: b.client, store: b.store, deadline: time.Now().Add(b.flags.otherReleaseTimeout)}
+	w := &waiting{client: b.client, store: b.store, deadline: t.deadline}
 	for {
 		o, err := t.attempt(ctx)
 		if o == nil {
 			return nil, err
 		}
-		if twin, err := findStored(ctx); err == nil && twin != nil { // another run of this job was faster
-			return twin, nil
+		if stored, err = findStored(ctx); err != nil || stored != nil { // another run of this job was faster
+			return stored, err
 		}
 		if err := w.pauseFor(ctx, o); err != nil {
 			return nil, err
-		}
-		if stored, err = findStored(ctx); err != nil || stored != nil {
-			return stored, err
 		}
 	}
 }
@@ -74,7 +72,7 @@ func (t *turn) attempt(ctx context.Context) (*obstacle, error) {
 	if len(o.Waiting) > 0 {
 		o.refusal = fmt.Errorf("channel %s: %w", t.stage.Channel, errJobsAhead)
 		// A job may have been killed. That takes a minute to find out, and must not make the next one fail.
-		o.isBrief = !position.IsCertain && !t.flags.waits() && (len(o.Holders) == 0 || isRollingBack(o.Holders))
+		o.isBrief = !position.IsCertain && !time.Now().Before(t.deadline) && (len(o.Holders) == 0 || isRollingBack(o.Holders))
 	} else if o.refusal = t.beginUnlessClaimed(ctx, position.Overtaken); isInUse(o.refusal) {
 		o.Holders = t.readHolders(ctx)
 		o.isBrief = errors.Is(o.refusal, release.ErrRollingBack) || isRollingBack(o.Holders)
