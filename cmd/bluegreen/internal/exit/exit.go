@@ -35,7 +35,7 @@ var CodeDescriptions = []string{
 	Usage:          "invalid command line",
 	Blocked:        "the command timed out; the output lists the blockers",
 	Refused:        "a rule forbids the step; nothing was published",
-	Conflict:       "another change was published at the same time; check it and run the command again",
+	Conflict:       "another change was published at the same time, or a later job has passed this one; check it before you run the command again",
 	NotDrained:     "the colour is not drained, or its drain certificate was revoked",
 	ProblemsFound:  "lint, check-traces or notify test has found a problem",
 	ProxyOutdated:  "the change is published, but the --on-publish command failed, or the proxy is out of date or cannot be checked",
