@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -12,6 +13,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
+	"github.com/bluegreen-go/bluegreen/internal/control/status"
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
 	"github.com/bluegreen-go/bluegreen/internal/report/appconfig"
 	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
@@ -183,11 +185,52 @@ func TestRollbackOverALaterEditNeedsForce(t *testing.T) {
 	withCluster(t, func(c *cluster) {
 		c.begin("new", withConfig)
 		c.runTo(record.Completed, "")
-		c.nacos.configs.Put(dataID, "edited")
+		for _, content := range []string{"new", "edited"} {
+			c.nacos.configs.Put(dataID, content)
+			b, err := status.NewWatcher(c.store, channel).Look(c.t.Context())
+			if c.must(err); slices.Contains(b.Legal(), record.Rollback) != (content == "new") {
+				t.Errorf("with the content %q, displays offer %v", content, b.Legal())
+			}
+		}
 		_, err := c.runner().Submit(c.t.Context(), channel, record.Rollback, "")
 		c.wantError(err, "--force")
 		c.store = c.store.With(store.WithForce(true))
 		c.rollBack()
+		c.wantEverywhere("old")
+	})
+}
+
+const withVersion = "deploy: {command: none, versions: {order: v2}}\nidle: true\n"
+
+// reopen stores the rollback of the release that [cluster.begin] has named after a content.
+func (c *cluster) reopen(content string) error {
+	earlier, err := c.runner().Find(c.t.Context(), channel, "r"+appconfig.Hash(content))
+	c.must(err)
+	_, err = c.runner().Reopening(earlier).Submit(c.t.Context(), channel, record.Rollback, "")
+	return err
+}
+
+func TestEarlierReleaseOfADocumentIsNotRolledBack(t *testing.T) {
+	withCluster(t, func(c *cluster) {
+		c.begin("new", withConfig)
+		c.runTo(record.Completed, "")
+		c.begin("code", withVersion)
+		c.runTo(record.Completed, "")
+		c.wantError(c.reopen("new"), "it has changed configuration")
+	})
+}
+
+func TestLastReleaseKeepsItsRollbackAfterThatOfAnEarlierOne(t *testing.T) {
+	withCluster(t, func(c *cluster) {
+		c.begin("code", withVersion)
+		c.runTo(record.Completed, "")
+		c.begin("new", withConfig)
+		c.runTo(record.Completed, "")
+		c.must(c.reopen("code"))
+		c.runTo(record.GivenUp, "")
+		c.wantUsed("v2:old new v1:new", "v2:old new v1:new", "new")
+		c.must(c.reopen("new"))
+		c.runTo(record.GivenUp, "")
 		c.wantEverywhere("old")
 	})
 }

@@ -179,6 +179,20 @@ func (r *Runner) storeConfig(ctx context.Context, b *pendingRelease) error {
 	return nil
 }
 
+// ReadConfigEdits tells a completed release whether one of its documents was edited since, so that no display offers its
+// rollback. It stores nothing. A document that cannot be read counts as unedited.
+func (r *Runner) ReadConfigEdits(ctx context.Context, rec *record.Record) {
+	if rec.State.Status != record.Completed {
+		return
+	}
+	back := *rec
+	back.MarkOriginalsWritten()
+	rec.SetConfigEdited(slices.ContainsFunc(back.Facts.Config.Changed(), func(c record.ConfigChange) bool {
+		content, err := r.store.Configs(rec.Channel).Load(ctx, c.Name)
+		return err == nil && record.IsConfigEdit(c, content)
+	}))
+}
+
 // prepareConfigRollback records which originals a rollback replaces. Unless forced, it refuses to
 // replace an edit from after the release.
 func (r *Runner) prepareConfigRollback(ctx context.Context, rec *record.Record) error {

@@ -132,6 +132,7 @@ func (w *Watcher) readRelease(ctx context.Context, b *Board) (runners release.At
 	if runners, err = w.runner.ReadAttendance(ctx, rec); err != nil {
 		return runners, err
 	}
+	w.runner.ReadConfigEdits(ctx, rec)
 	rec.RecordResultsAtStop(runners.Measurement.Health, runners.Measurement.Revision)
 	b.Release, b.HasNoRunner = rec, runners.HasNoRunner
 	b.WaitsFor, b.WaitLeft = runners.Wait, runners.WaitLeft.Round(time.Second)

@@ -25,6 +25,7 @@ func WriteContention(out io.Writer, c status.Contention) {
 func writeUnfinished(ctx context.Context, out io.Writer, s *store.Store, channels []*sdk.Channel) {
 	holders := make([]status.Holder, len(channels))
 	store.ForEachChannel(len(channels), func(i int) { holders[i], _ = status.ReadHolder(ctx, s, channels[i].Name) })
+	status.AddForecasts(ctx, s, holders)
 	for i := range holders {
 		if h := &holders[i]; h.Record != nil {
 			WriteFact(out, "unfinished", describeHolder(h))

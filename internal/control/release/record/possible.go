@@ -26,7 +26,7 @@ func Possible(rec *Record, st *store.Status) []Input {
 		return nil
 	}
 	return slices.DeleteFunc(slices.Clone(OperatorInputs), func(in Input) bool {
-		return rec.CheckInput(in, st) != nil || st != nil && (rec.wouldBlock(in, st) || in == Rollback && rec.hasLostItsServices(st))
+		return rec.CheckInput(in, st) != nil || st != nil && (rec.wouldBlock(in, st) || in == Rollback && rec.isOutdated(st))
 	})
 }
 
@@ -50,9 +50,13 @@ func (r *Record) CheckInput(in Input, st *store.Status) error {
 	return nil
 }
 
-// hasLostItsServices reports whether another release holds the services of a completed one, or has changed them.
-func (r *Record) hasLostItsServices(st *store.Status) bool {
-	return r.State.Status == Completed && (len(st.HeldBy) > 0 || r.plan.Deploy.Controller == nil && len(r.Drift(st)) > 0)
+// SetConfigEdited records that a document of a completed release was edited since. It is not stored.
+func (r *Record) SetConfigEdited(isEdited bool) { r.isConfigEdited = isEdited }
+
+// isOutdated reports whether another release holds the services of a completed one, or whether its services or documents
+// have changed since.
+func (r *Record) isOutdated(st *store.Status) bool {
+	return r.State.Status == Completed && (len(st.HeldBy) > 0 || r.isConfigEdited || r.plan.Deploy.Controller == nil && len(r.Drift(st)) > 0)
 }
 
 // wouldBlock reports whether an input that the release accepts would only wait for the old code to come back.

@@ -84,6 +84,7 @@ type Record struct {
 	whyNoAbort         message.Message // why that rollback must deploy first, if the state alone does not show it
 	awaitedServices    []string        // whose old code that rollback expects to reconnect
 	isDeployerUncalled bool            // see [Record.SetEndedDeployment]
+	isConfigEdited     bool            // see [Record.SetConfigEdited]
 	isReopened         bool            // see [Record.Reopened]
 }
 
