@@ -115,7 +115,7 @@ func TestRollbackNamesTheReleaseThatHoldsItsServices(t *testing.T) {
 			holder := w.start("cem", "apply "+other+".yaml --set payment=v2")
 			w.awaitOutput(holder, "blue has 50%")
 			w.expectExit("rollback checkout order-v2", exit.Refused, "in the way: release payment-v2 of channel "+other+", begun by cem",
-				"next: bluegreen rollback "+other+" payment-v2 (ends that release with its old code), and then this command again; or add --wait 1h")
+				"next: bluegreen rollback "+other+" payment-v2 (ends that release with its old code); with --wait 1h, this command waits for that end")
 			w.expect("ann", "rollback checkout order-v2 --wait 1h", exit.OK, "order-v2 is rolled back")
 			w.end(holder, exit.OK)
 			w.wantVersions("order v1, payment v2")

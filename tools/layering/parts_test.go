@@ -23,7 +23,7 @@ var verdictLayers = layers{"/internal/control/verdict/", [][]string{
 
 var runnerLayers = layers{"/internal/control/release/", [][]string{
 	{"record", "clock"},
-	{"lease"},
+	{"lease", "queue"},
 	{"recordstore"},
 	{"gates", "announce"},
 	{"checks"},

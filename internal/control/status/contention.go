@@ -93,15 +93,20 @@ func AddForecasts(ctx context.Context, s *store.Store, holders []Holder) {
 	}
 }
 
-// ReadContention returns the releases of other channels that hold the services of a channel, and the jobs that wait for
-// the channel or its services. It leaves out what it cannot read.
-func ReadContention(ctx context.Context, s *store.Store, channel string) (c Contention) {
-	c.Holders = slices.DeleteFunc(ReadHolders(ctx, s, channel), func(h Holder) bool { return h.Channel == channel })
-	AddForecasts(ctx, s, c.Holders)
-	if c.Waiting, _ = queue.List(ctx, s); len(c.Waiting) > 0 {
-		members, own := queue.Members{}, queue.Job{Channel: channel}
-		members.Add(ctx, s, append([]queue.Job{own}, c.Waiting...)...)
-		c.Waiting = slices.DeleteFunc(c.Waiting, func(j queue.Job) bool { return !members.Overlap(&j, &own) })
+// ReadContention returns the releases of other channels that hold the services of a channel, and [ReadWaiting].
+func ReadContention(ctx context.Context, s *store.Store, channel string) Contention {
+	holders := slices.DeleteFunc(ReadHolders(ctx, s, channel), func(h Holder) bool { return h.Channel == channel })
+	AddForecasts(ctx, s, holders)
+	return Contention{holders, ReadWaiting(ctx, s, channel)}
+}
+
+// ReadWaiting returns the jobs that wait for a channel or its services, in their order. It leaves out what it cannot read.
+func ReadWaiting(ctx context.Context, s *store.Store, channel string) []queue.Job {
+	jobs, _ := queue.List(ctx, s)
+	if len(jobs) == 0 {
+		return nil
 	}
-	return c
+	members, own := queue.Members{}, queue.Job{Channel: channel}
+	members.Add(ctx, s, append([]queue.Job{own}, jobs...)...)
+	return slices.DeleteFunc(jobs, func(j queue.Job) bool { return !members.Overlap(&j, &own) })
 }

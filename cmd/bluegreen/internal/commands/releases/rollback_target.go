@@ -85,7 +85,8 @@ func (r *rollback) awaitHolders(ctx context.Context, rec *record.Record, refusal
 			o.next = adviseToEnd(&o.Holders[0])
 		}
 		if r.otherReleaseTimeout == 0 && o.next != "" {
-			o.next += ", and then this command again; or add --wait 1h"
+			o.Waiting = status.ReadWaiting(ctx, r.store, r.channel)
+			o.next += "; with --wait 1h, this command waits for that end, and goes before all waiting jobs"
 		}
 		if r.place == nil && !r.isDryRun && (r.otherReleaseTimeout > 0 || o.isBrief) {
 			r.place = enterQueue(ctx, r.client, r.store, queue.Job{Channel: r.channel, Release: r.release, Changes: changedServices(rec), Kind: queue.Rollback})
