@@ -11,10 +11,13 @@ type Claim struct {
 
 // Claims returns the messages that the base group is certain not to own, with one claim for each
 // channel, in the order of the channels' first entries. Published epochs never change, so every
-// later history contains these claims too, and may add more.
+// later history contains these claims too, and may add more. Only [History.Compact] removes claims.
 func (h *History) Claims(sub Subscription) []Claim {
 	var all []Claim
 	for _, s := range h.epochRanges[subscriptionLaneKey{Subscription: sub}] {
+		if s.to != 0 && s.to <= h.DroppedMarks+1 {
+			continue // a claim needs the marks
+		}
 		i := slices.IndexFunc(all, func(c Claim) bool { return c.Channel == s.channel })
 		if i < 0 {
 			i, all = len(all), append(all, Claim{Channel: s.channel})
@@ -23,8 +26,8 @@ func (h *History) Claims(sub Subscription) []Claim {
 		if end == 0 {
 			end = h.Epoch + 1
 		}
-		for e := s.from; e < end; e++ {
-			all[i].Epochs = append(all[i].Epochs, Stamp{Epoch: e, Mark: h.Marks[e-1]}.Property())
+		for e := max(s.from, h.DroppedMarks+1); e < end; e++ {
+			all[i].Epochs = append(all[i].Epochs, Stamp{Epoch: e, Mark: h.markOf(e)}.Property())
 		}
 	}
 	return all

@@ -24,17 +24,18 @@ var (
 const epochMarkLength = 8
 
 // History records all migrations: which subscriptions have had coloured groups, and for the
-// messages of which epochs. A history only grows. Each migration adds an epoch, and the entries of
-// earlier epochs do not change. Entries of lanes that have ended are the only exception: they are
-// removed when no group needs them any more, see [History.ForgetLanes]. A History is immutable
-// after parsing; its methods may be called concurrently.
+// messages of which epochs. Each migration adds an epoch, and the entries of earlier epochs do not
+// change. Entries that have ended are removed when no group needs them any more, see
+// [History.ForgetLanes] and [History.Compact]. A History is immutable after parsing; its methods may
+// be called concurrently.
 type History struct {
 	APIVersion string   `yaml:"apiVersion"`
 	Requires   []string `yaml:"requires,omitempty"`
 	Epoch      int64    `yaml:"epoch"` // the newest epoch; 0 before the first migration
-	// Marks contains a random mark for each epoch 1..Epoch. No two timelines share a mark.
-	Marks   []string `yaml:"marks,flow"`
-	Entries []Entry  `yaml:"entries"` // in ascending order for each subscription
+	// Marks contains a random mark for each epoch DroppedMarks+1..Epoch. No two timelines share a mark.
+	Marks        []string `yaml:"marks,flow"`
+	DroppedMarks int64    `yaml:"droppedMarks,omitempty"`
+	Entries      []Entry  `yaml:"entries"` // in ascending order for each subscription
 
 	// Prepared lists subscriptions whose coloured groups exist although no entry is open. This is
 	// the case before a migration, so that the groups already have members, and after the return to
@@ -42,9 +43,12 @@ type History struct {
 	// message and changes without a new epoch.
 	Prepared []Subscription `yaml:"prepared,omitempty"`
 
-	// Forgotten is an epoch. Entries of lanes that began before it may be missing, because all
-	// groups have read past the messages of these lanes. See [History.ForgetLanes].
+	// Forgotten is an epoch. Entries that began before it may be missing, because no group needs
+	// them any more. See [History.ForgetLanes] and [History.Compact].
 	Forgotten int64 `yaml:"forgotten,omitempty"`
+	// Checkpoints give the age of epochs, in ascending order. Commands up to 0.10.0 drop them, which
+	// only delays [History.Compact].
+	Checkpoints []Checkpoint `yaml:"checkpoints,omitempty"`
 
 	// Brokers contains, by base group, the brokers on which its topics were seen. A group is not
 	// empty while one of them is unavailable. GoneBrokers contains brokers that will not return.
@@ -138,11 +142,11 @@ func (h *History) buildIndex() error {
 	switch {
 	case h.APIVersion != sdk.APIVersion:
 		return textAboutVersion.NewError(h.APIVersion, sdk.ErrUnknownVersion)
-	case slices.ContainsFunc(h.Requires, func(f string) bool { return f != featureLanes }):
+	case slices.ContainsFunc(h.Requires, func(f string) bool { return f != featureLanes && f != featureDroppedMarks }):
 		return fmt.Errorf(`the field "requires" is %q: %w`, h.Requires, sdk.ErrUnknownFeature)
 	case h.Revision < 0:
 		return textMigrationRevision.NewError(h.Revision)
-	case h.Epoch < 0 || int64(len(h.Marks)) != h.Epoch:
+	case h.DroppedMarks < 0 || h.DroppedMarks > 0 && len(h.Marks) == 0 || h.Epoch < 0 || int64(len(h.Marks)) != h.Epoch-h.DroppedMarks:
 		return textMigrationMarks.NewError(h.Epoch, len(h.Marks))
 	}
 	marks := make(map[string]bool, len(h.Marks))
@@ -236,15 +240,15 @@ func (h *History) follows(prev *History) error {
 		return fmt.Errorf("%w: epoch %d is older than the known epoch %d", ErrRewritten, h.Epoch, prev.Epoch)
 	}
 	for i, m := range prev.Marks {
-		if h.Marks[i] != m {
-			return fmt.Errorf("%w: the mark of epoch %d has changed", ErrRewritten, i+1)
+		if epoch := prev.DroppedMarks + int64(i) + 1; h.contradicts(epoch, m) {
+			return fmt.Errorf("%w: the mark of epoch %d has changed", ErrRewritten, epoch)
 		}
 	}
 	for w, spans := range prev.epochRanges {
 		for i, was := range spans {
 			now := h.findRangeByStart(w, was.from)
 			switch {
-			case now == nil && w.lane != "" && was.from < h.Forgotten:
+			case now == nil && h.mayLack(w, was):
 			case now == nil || *now != was && !now.isClosedVersion(was, prev.Epoch):
 				return fmt.Errorf("%w: entry %d of subscription %s has changed", ErrRewritten, i, w)
 			}

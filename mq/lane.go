@@ -64,7 +64,7 @@ func (h *History) checkLane(e *Entry) error {
 		return textMigrationLane.NewError()
 	case len(e.By) == 0:
 		return errors.New(`the field "by" is required in an entry for a lane`)
-	case len(h.Requires) == 0:
+	case !h.KnowsLanes():
 		return fmt.Errorf(`a history with lanes must list %q in the field "requires"`, featureLanes)
 	}
 	for _, name := range append([]string{e.Lane}, e.By...) {
@@ -90,7 +90,7 @@ func (h *History) addLane(e *Entry) {
 }
 
 // KnowsLanes reports whether the history requires that its readers support lanes.
-func (h *History) KnowsLanes() bool { return len(h.Requires) > 0 }
+func (h *History) KnowsLanes() bool { return slices.Contains(h.Requires, featureLanes) }
 
 // WithLanes returns the history with lanes as a required feature, at the same epoch. Processes that
 // do not support lanes reject it and keep the previous history. Publish it and wait until all
@@ -98,7 +98,7 @@ func (h *History) KnowsLanes() bool { return len(h.Requires) > 0 }
 // cannot find the owner of messages of such an epoch.
 func (h *History) WithLanes() (*History, error) {
 	next := h.nextRevision()
-	next.Requires = []string{featureLanes}
+	next.require(featureLanes)
 	return next.validateChange(h, 1)
 }
 

@@ -41,7 +41,7 @@ func ReadStamp(epoch, text string) (s Stamp, ok bool) {
 func (h *History) Stamp(text string) Stamp {
 	s := Stamp{Epoch: h.Epoch, Text: text}
 	if h.Epoch > 0 {
-		s.Mark = h.Marks[h.Epoch-1]
+		s.Mark = h.markOf(h.Epoch)
 	}
 	return s
 }
@@ -79,7 +79,7 @@ func Owner(h *History, sub Subscription, m Stamp) Ownership {
 		return Ownership{}
 	case m.Epoch > h.Epoch:
 		return Ownership{Ahead: true}
-	case h.Marks[m.Epoch-1] != m.Mark:
+	case h.contradicts(m.Epoch, m.Mark):
 		return Ownership{Foreign: true}
 	}
 	if lane := tracing.LaneOf(m.Text); lane != "" {
@@ -96,7 +96,7 @@ func Owner(h *History, sub Subscription, m Stamp) Ownership {
 // rangeForEpoch returns the range that contains the epoch, or nil.
 func (h *History) rangeForEpoch(w subscriptionLaneKey, epoch int64) *epochRange {
 	spans := h.epochRanges[w]
-	for i := range spans {
+	for i := len(spans) - 1; i >= 0; i-- { // most messages are new
 		if s := &spans[i]; s.from <= epoch && (s.to == 0 || epoch < s.to) {
 			return s
 		}

@@ -69,5 +69,5 @@ func (followerPart) Behind(*sdk.Channel) []sdk.Blocker { return nil }
 // Section implements [sdk.SectionPart].
 func (f followerPart) Section() any {
 	h := f.History()
-	return sdk.Messages{Epoch: h.Epoch, Revision: h.Revision}
+	return sdk.Messages{Epoch: h.Epoch, Revision: h.Revision, AcceptsCompaction: true}
 }

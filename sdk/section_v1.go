@@ -15,6 +15,8 @@ type Messages struct {
 	// follows. Both are 0 if it follows none or has not read it yet.
 	Epoch, Revision int64
 	Consumers       []Consumer // by name
+	// AcceptsCompaction means that the process accepts a history without its old entries. SDKs up to 0.10.0 do not.
+	AcceptsCompaction bool
 }
 
 // Consumer is a message subscription of a process.
@@ -27,6 +29,7 @@ type Consumer struct {
 func (m Messages) addToReport(r *Report) (changeKey string) {
 	all := &r.Messages
 	all.Epoch, all.Revision = max(all.Epoch, m.Epoch), max(all.Revision, m.Revision)
+	all.AcceptsCompaction = all.AcceptsCompaction || m.AcceptsCompaction
 	all.Consumers = append(all.Consumers, m.Consumers...)
 	slices.SortFunc(all.Consumers, func(a, b Consumer) int { return cmp.Compare(a.Group, b.Group) })
 	return fmt.Sprint(all.Epoch, all.Revision, m.Consumers)

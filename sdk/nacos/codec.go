@@ -66,16 +66,17 @@ type wireReport struct {
 // wireMessages contains all consumers without a limit: a consumer group migration would miss an
 // omitted one.
 type wireMessages struct {
-	Epoch     int64               `json:"e,omitempty"`
-	Revision  int64               `json:"r,omitempty"`
-	Consumers map[string][]string `json:"c,omitempty"` // topics by base group
+	Epoch             int64               `json:"e,omitempty"`
+	AcceptsCompaction bool                `json:"k,omitempty"`
+	Revision          int64               `json:"r,omitempty"`
+	Consumers         map[string][]string `json:"c,omitempty"` // topics by base group
 }
 
 func toWireMessages(m sdk.Messages) *wireMessages {
 	if m.Revision == 0 && m.Epoch == 0 && len(m.Consumers) == 0 {
 		return nil
 	}
-	w := &wireMessages{Epoch: m.Epoch, Revision: m.Revision, Consumers: map[string][]string{}}
+	w := &wireMessages{Epoch: m.Epoch, Revision: m.Revision, AcceptsCompaction: m.AcceptsCompaction, Consumers: map[string][]string{}}
 	for _, c := range m.Consumers {
 		w.Consumers[c.Group] = c.Topics
 	}
@@ -86,7 +87,7 @@ func (w *wireMessages) messages() (m sdk.Messages) {
 	if w == nil {
 		return m
 	}
-	m.Epoch, m.Revision = w.Epoch, w.Revision
+	m.Epoch, m.Revision, m.AcceptsCompaction = w.Epoch, w.Revision, w.AcceptsCompaction
 	for _, group := range slices.Sorted(maps.Keys(w.Consumers)) {
 		m.Consumers = append(m.Consumers, sdk.Consumer{Group: group, Topics: w.Consumers[group]})
 	}

@@ -82,6 +82,7 @@ func drawReport(t *rapid.T) sdk.Report {
 	}
 	if rapid.Bool().Draw(t, "messages") {
 		r.Messages = sdk.Messages{Epoch: rapid.Int64Range(1, 1<<40).Draw(t, "epoch"), Revision: rapid.Int64Range(1, 1<<40).Draw(t, "history")}
+		r.Messages.AcceptsCompaction = rapid.Bool().Draw(t, "compaction")
 		for i := range rapid.IntRange(0, 60).Draw(t, "consumers") {
 			r.Messages.Consumers = append(r.Messages.Consumers, sdk.Consumer{Group: fmt.Sprintf("group-%02d", i), Topics: []string{"t" + drawText(t, "topic")}})
 		}

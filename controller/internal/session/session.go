@@ -68,7 +68,7 @@ func New(cfg Config, scope *cluster.Scope) *Session {
 	s.executor = &executor{session: s, scope: scope, policy: cfg.Policy, object: object}
 	s.Watcher = status.NewWatcher(s.Store, scope.Channel)
 	s.Runner = release.NewRunner(s.Store, release.WithAuthor(author), release.WithController(s.executor), release.WithLogger(log), release.WithPanelURL(cfg.PanelURL),
-		release.WithMigration(handover.Migrate), release.WithCommands(&s.Commands))
+		release.WithMigration(handover.Migrate, handover.RekeyForRelease), release.WithCommands(&s.Commands))
 	return s
 }
 

@@ -315,6 +315,10 @@ var messageChecks = []Check{{
 	Fault: "The release will not migrate a consumer group, so the old code may get the messages of the new code.", Remedy: "[Remove the obstacle, or set `migrate: true`](messages.md#which-groups-a-release-migrates).",
 	WhyNot: "No message is lost. The first step asks if a changed service sends to a changed consumer whose group is not migrated.",
 }, {
+	Code: "group-of-other-channel", Find: withPlan(findForeignGroups), Effects: Effects{Plan: Warn},
+	Fault: "The release changes a consumer and its sender, but the consumer group keeps following another channel.", Remedy: "[Remove `migrate: false`, or run `mq rekey`](messages.md#a-consumer-in-two-channels).",
+	WhyNot: "No message is lost, and the plan has chosen it.",
+}, {
 	Code: "dead-letter-reader", Find: eachChannel(findDeadLetterReaders), Effects: Effects{Lint: Warn, Plan: Warn, Begin: Warn},
 	Fault: "A consumer reads the dead letters of a base group, but not those of its coloured groups.", Remedy: "[Add the named topics](messages.md#dead-letters-and-replay) to that consumer.",
 	WhyNot: "The dead letters stay on the brokers, so a release works in spite of it.",

@@ -16,10 +16,12 @@ var (
 	textNoSettings       = message.Declare("migration.no-settings", "its members cannot copy its settings, because they use a proxy or an SDK up to 0.9.0")
 )
 
-// PendingGroup is a base consumer group that is not migrated, and that matters to a release.
+// PendingGroup is a base consumer group that matters to a release, and that is not migrated or follows another channel.
 type PendingGroup struct {
 	difference.Work
 
+	// Channel is the other channel; "": the group is not migrated.
+	Channel string
 	// Obstacle says why the release does not try to migrate the group. It is zero if the first step tries.
 	Obstacle message.Message
 }
@@ -31,7 +33,7 @@ func PendingGroups(p *plan.Plan, ch *sdk.Channel, reports []sdk.Report, isChange
 	members := slices.DeleteFunc(slices.Clone(reports), func(r sdk.Report) bool { return !ch.Has(r.Identity.Service) })
 	for _, w := range difference.Compare(ch, members, nil).Work() {
 		if w.NeedsMigration() && (migratesAll || isChanged(w.Service)) {
-			all = append(all, PendingGroup{w, findObstacle(p, w, reports)})
+			all = append(all, PendingGroup{Work: w, Obstacle: findObstacle(p, w, reports)})
 		}
 	}
 	return all
@@ -54,9 +56,13 @@ func findObstacle(p *plan.Plan, w difference.Work, reports []sdk.Report) message
 
 // pendingGroups returns [PendingGroups] for the plan of the snapshot.
 func (s *Snapshot) pendingGroups(c *Channel) []PendingGroup {
-	isChanged := s.Changes
-	if isChanged == nil {
-		isChanged = s.Plan.Deploys
+	return PendingGroups(s.Plan, c.Channel, s.Reports, s.isChanged)
+}
+
+// isChanged reports whether the release of the snapshot's plan changes a service.
+func (s *Snapshot) isChanged(service string) bool {
+	if s.Changes == nil {
+		return s.Plan.Deploys(service)
 	}
-	return PendingGroups(s.Plan, c.Channel, s.Reports, isChanged)
+	return s.Changes(service)
 }

@@ -53,6 +53,8 @@ type Snapshot struct {
 	Coverage coverage.Coverage
 	// LostContexts is the result of [fleet.LostContexts].
 	LostContexts map[string][]string
+	// GroupChannels is known only in a preview.
+	GroupChannels GroupChannels
 
 	// LackingAbilities has a line for each ability that Nacos lacks.
 	LackingAbilities error

@@ -49,7 +49,7 @@ type session struct {
 }
 
 func (r *Runner) newSession(channel string) *session {
-	s := &session{runner: r, Reader: r.reader(), Deployer: r.deployer, Commands: r.commands, Migrate: r.migrate, PollInterval: r.pollInterval}
+	s := &session{runner: r, Reader: r.reader(), Deployer: r.deployer, Commands: r.commands, Migrate: r.migrate, Rekey: r.rekey, PollInterval: r.pollInterval}
 	s.Store = r.store.With(store.WithRetryTimeout(unlimited))
 	s.Lease = lease.New(s.Store, channel, r.author, r.log, r.pollInterval)
 	s.Store = s.Store.With(store.WithObserver(s.Lease.RecordEvent))

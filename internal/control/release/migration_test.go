@@ -88,7 +88,7 @@ func TestFirstStepAsksIfTheOldCodeWouldGetNewMessages(t *testing.T) {
 				w.reportMessages()
 				time.Sleep(time.Minute)
 				m := &fakeMigration{}
-				opts := []Option{WithMigration(m.migrate)}
+				opts := []Option{WithMigration(m.migrate, nil)}
 				if strings.Contains(tt.lines, "controller") {
 					opts = append(opts, WithController(&fakeController{testCluster: w}))
 				}
@@ -106,7 +106,7 @@ func TestOperatorAnswersTheQuestionAboutAMigration(t *testing.T) {
 		withCluster(t, func(t *testing.T, w *testCluster) {
 			w.reportMessages()
 			time.Sleep(time.Minute)
-			rec := w.runFirstStep(t, migrationPlan+"deploy: {command: none}", WithMigration(new(fakeMigration).migrate))
+			rec := w.runFirstStep(t, migrationPlan+"deploy: {command: none}", WithMigration(new(fakeMigration).migrate, nil))
 			wantText(t, rec.State.Why, `^the old code would get .*: order sends to group bill of payment, which is not migrated; group bill: no right; .*migrate: false`)
 			wantText(t, timeline.Of(rec, timeline.Input{}).Next.Text("checkout"), `^bluegreen promote .* obstacle to the migration`)
 			wantText(t, w.formatPublishedStates(), `^(idle 1:1 full:full)?$`)
@@ -122,7 +122,7 @@ func TestFixIsNotAskedAboutAMigration(t *testing.T) {
 		w.breakProcess("order/blue", codeCrashes)
 		time.Sleep(time.Minute)
 		m := &fakeMigration{}
-		if rec := w.runFirstStep(t, migrationPlan+"deploy: {command: none}", WithMigration(m.migrate)); rec.State.At == 0 || !slices.Equal(m.calls, []string{"[bill]"}) {
+		if rec := w.runFirstStep(t, migrationPlan+"deploy: {command: none}", WithMigration(m.migrate, nil)); rec.State.At == 0 || !slices.Equal(m.calls, []string{"[bill]"}) {
 			t.Errorf("got %+v after the migrations %v, want one attempt and no question", rec.State, m.calls)
 		}
 	})

@@ -26,6 +26,7 @@ type Runner struct {
 	controller       Controller         // nil: see [WithController]
 	fakeGates        func(*gates.Gates) // nil except in tests
 	migrate          steps.Migration    // nil: see [WithMigration]
+	rekey            steps.Rekey        // nil: see [WithMigration]
 	gateObserver     func(gates.GateResult)
 	pollInterval     time.Duration
 	changeObserver   func(record.Change)
@@ -146,9 +147,11 @@ func WithLogger(l *slog.Logger) Option { return optionFunc(func(r *Runner) { r.l
 // receiver has its own [plan.Notify.Panel].
 func WithPanelURL(url string) Option { return optionFunc(func(r *Runner) { r.panelURL = url }) }
 
-// WithMigration sets the function for [plan.Messages.Migrate]. Pass Migrate of package internal/rocketmq/handover. Without it, the runner
-// migrates no group, and asks if the old code would get the messages of the new code.
-func WithMigration(m steps.Migration) Option { return optionFunc(func(r *Runner) { r.migrate = m }) }
+// WithMigration sets the functions for [plan.Messages.Migrate]. Pass Migrate and RekeyForRelease of package
+// internal/rocketmq/handover. Without them, the runner migrates no group, and asks if the old code would get the messages of the new code.
+func WithMigration(m steps.Migration, rekey steps.Rekey) Option {
+	return optionFunc(func(r *Runner) { r.migrate, r.rekey = m, rekey })
+}
 
 // WithDecidedOn sets the revision of the release that an operator saw when deciding on the input to
 // [Runner.Submit] or [Runner.Override]. Both return a [MovedError] if the release has changed since.

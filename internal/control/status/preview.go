@@ -28,6 +28,7 @@ func PreviewData(ctx context.Context, s *store.Store, channel string) (preview.E
 	}
 	reports := snapshot.Reports
 	snapshot.Coverage, snapshot.LostContexts = s.Coverage(ctx, doc.Channel, reports), fleet.LostContexts(reports)
+	snapshot.GroupChannels, _ = s.GroupChannels(ctx)  // lint reports a damaged history
 	last, _ := release.NewRunner(s).Get(ctx, channel) // without it, the forecast names the time that it assumes
 	e := preview.Estate{Snapshot: *snapshot, Jitter: ReleaseJitter(snapshot.Index.Settings, reports), Traffic: map[string]float64{}, Deployment: last.DeploymentTime()}
 	for i := range reports {

@@ -333,27 +333,6 @@ func (h *Handover) awaitConverged(ctx context.Context, target Target, revision i
 	})
 }
 
-// Rekey assigns the messages of services that have moved to the target's channel by their colour in
-// that channel.
-func (h *Handover) Rekey(ctx context.Context, target Target) ([]Status, error) {
-	v, err := h.updateHistory(ctx, target, func(v *snapshot) (*mq.History, error) {
-		var moved []mq.Subscription
-		for _, s := range v.status() {
-			if s.State == Colored && s.Channel != target.Channel {
-				moved = append(moved, s.Subscription())
-			}
-		}
-		if len(moved) == 0 {
-			return nil, nil
-		}
-		return v.historyWithPresentServices(moved...).Rekey(mq.NewMark(), target.Channel, moved...)
-	})
-	if err != nil {
-		return nil, err
-	}
-	return v.status(), h.awaitConverged(ctx, target, v.history.Revision)
-}
-
 // findBlockers reads the groups of the subscriptions from the brokers. It returns the blockers that
 // f finds and the unavailable brokers. If there are none, it records the brokers.
 func (h *Handover) findBlockers(ctx context.Context, v *snapshot, items []subscription, f func(subscription, []Group) []Hold) (blockers []Hold, err error) {

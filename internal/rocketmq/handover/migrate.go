@@ -25,7 +25,7 @@ const (
 // Migrate prepares and commits the subscriptions of a channel without access to the brokers: one process of each
 // group does their part, see [mq.History.WithPreparers]. It returns the base groups that it has migrated. The error
 // names each group that keeps its state, with the reason. Migrate leaves out subscriptions with a [mq.Mode] and
-// those that are being retired. It is the argument for release.WithMigration.
+// those that are being retired. It is an argument for release.WithMigration.
 //
 // If checkedGroups names base groups, Migrate migrates only those. It then also refuses a group whose settings cannot be
 // copied, or whose dead letters a consumer would miss.
@@ -184,12 +184,23 @@ func (m *delegatedMigration) commitGroups(v *snapshot) (next *mq.History, err er
 	}
 	var entries []mq.Entry
 	for _, it := range m.pending(v, Prepared) {
-		entries = append(entries, mq.Entry{Service: it.service, Subscription: it.key, Channel: m.target.Channel})
+		entries = append(entries, mq.Entry{Service: it.service, Subscription: it.key, Channel: cmp.Or(channelOfService(next, it.service), m.target.Channel)})
 	}
 	if len(entries) == 0 {
 		return next, nil
 	}
 	return next.Open(mq.NewMark(), entries...)
+}
+
+// channelOfService returns the channel that the migrated groups of a service follow, or "". Its other groups must follow
+// the same one.
+func channelOfService(h *mq.History, service string) string {
+	for _, e := range h.Entries {
+		if e.Service == service && e.Lane == "" && e.To == 0 {
+			return e.Channel
+		}
+	}
+	return ""
 }
 
 // cancel takes back the requests of a migration that cannot continue, also after the end of ctx.

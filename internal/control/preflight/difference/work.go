@@ -34,9 +34,10 @@ type Work struct {
 }
 
 // NeedsMigration reports whether the messages of the new code may go to the old code, although they need not.
-func (w Work) NeedsMigration() bool {
-	return w.Kind == sdk.KindMQ && !w.IsMigrated && !w.IsBroadcast && !w.IsOrdered
-}
+func (w Work) NeedsMigration() bool { return w.CanHaveColors() && !w.IsMigrated }
+
+// CanHaveColors reports whether the work is a base group of a kind that can be migrated.
+func (w Work) CanHaveColors() bool { return w.Kind == sdk.KindMQ && !w.IsBroadcast && !w.IsOrdered }
 
 // addWork adds the groups and jobs of a process.
 func (c *Comparison) addWork(r *sdk.Report, in inventory.Inventory) {

@@ -25,6 +25,7 @@ var (
 	textIndivisibleGroup = message.Declare("work.indivisible-group", "a member uses rmq5")
 	textIndivisibleJob   = message.Declare("work.indivisible-job", "a process has no coordinator")
 	textMigrates         = message.Declare("work.migrates", "step 1 migrates the group")
+	textRekeys           = message.Declare("work.rekeys", "step 1 moves the group from channel %s to channel %s")
 )
 
 // addWork adds the consumer groups and jobs of the running code.
@@ -36,14 +37,27 @@ func (f *Forecast) addWork(p *plan.Plan, e Estate) {
 	for _, g := range preflight.PendingGroups(p, e.Channel(), e.Reports, e.changes(p)) {
 		migrates[g.WorkName] = g.Obstacle.IsZero()
 	}
+	rekeys := map[difference.WorkName]bool{}
+	for _, g := range preflight.ForeignGroups(p, e.Channel(), e.Reports, e.GroupChannels, e.changes(p)) {
+		rekeys[g.WorkName] = g.Obstacle.IsZero()
+	}
 	for _, w := range difference.Compare(e.Channel(), e.Reports, nil).Work() {
-		f.Work = append(f.Work, describeWork(p, e, w, migrates[w.WorkName]))
+		var change message.Message
+		switch other := e.GroupChannels[w.Name]; {
+		case rekeys[w.WorkName]:
+			change = textRekeys.New(other, e.Channel().Name)
+		case other != "" && other != e.Channel().Name:
+			w.IsMigrated = false // the colours of this channel select no group
+		case migrates[w.WorkName]:
+			change = textMigrates.New()
+		}
+		f.Work = append(f.Work, describeWork(p, e, w, change))
 	}
 }
 
-// describeWork says when the new code first gets a group or a job, and how much of it. migrates means that the first
-// step migrates the group.
-func describeWork(p *plan.Plan, e Estate, w difference.Work, migrates bool) message.Message {
+// describeWork says when the new code first gets a group or a job, and how much of it. change says what the first
+// step does to the group; it may be zero.
+func describeWork(p *plan.Plan, e Estate, w difference.Work, change message.Message) message.Message {
 	if inventory.IsWorker(w.Name) {
 		return describeWorker(p, e, w)
 	}
@@ -73,8 +87,8 @@ func describeWork(p *plan.Plan, e Estate, w difference.Work, migrates bool) mess
 	switch {
 	case w.IsBroadcast:
 		text = textBroadcasts.New(opened)
-	case migrates:
-		text = message.Join(textOwnMessages.New(first, text), textMigrates.New())
+	case !change.IsZero():
+		text = message.Join(textOwnMessages.New(first, text), change)
 	case w.Kind == sdk.KindMQ && w.IsMigrated:
 		text = textOwnMessages.New(first, text)
 	}

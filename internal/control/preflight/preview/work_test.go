@@ -4,11 +4,14 @@ import (
 	"encoding/json"
 	"fmt"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/bluegreen-go/bluegreen/internal/control/plan"
+	"github.com/bluegreen-go/bluegreen/internal/control/preflight"
 	"github.com/bluegreen-go/bluegreen/internal/control/preflight/difference"
+	"github.com/bluegreen-go/bluegreen/internal/report/census"
 	"github.com/bluegreen-go/bluegreen/internal/report/inventory"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -143,5 +146,40 @@ func TestMissingGroupOfTheChannelIsARisk(t *testing.T) {
 	}
 	if got := fmt.Sprint(f.Risks); strings.Count(got, "broker b lacks") != 1 {
 		t.Errorf("got %s, want the broker once", got)
+	}
+}
+
+func TestGroupOfAnotherChannel(t *testing.T) {
+	const (
+		moves = "step 1 moves the group from channel team to channel shop"
+		stays = "group stock of pay follows channel team"
+		own   = "the messages of its requests"
+	)
+	for lines, want := range map[string][]string{
+		"order: v2, pay: v2}}":                             {moves, own},
+		"order: v2, pay: v2}}, messages: {migrate: false}": {stays},
+		"pay: v2}}":   nil,
+		"order: v2}}": nil,
+	} {
+		e := newEstate(newIdleChannel(&plan.Plan{Channel: "shop"}, []string{"order", "pay"}))
+		e.GroupChannels = preflight.GroupChannels{"stock": "team"}
+		sent, err := json.Marshal(census.Census{Facts: map[census.Fact][]string{census.SentTopics: {"t"}}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, c := range sdk.Colors {
+			e.Reports = append(e.Reports, sdk.Report{
+				Identity: sdk.Identity{Service: "order", Color: c, Version: "v1"}, Sections: map[string][]json.RawMessage{census.Section: {sent}},
+			}, sdk.Report{
+				Identity: sdk.Identity{Service: "pay", Color: c, Version: "v1"},
+				Sections: map[string][]json.RawMessage{inventory.Section: {json.RawMessage(`{"groups": {"stock": {"topics": {"t": {"colors": true}}}}}`)}},
+			})
+		}
+		f := mustLook(t, "{apiVersion: bluegreen/v1, channel: shop, release: r, deploy: {command: x, versions: {"+lines+"}", e)
+		for _, text := range []string{moves, stays, own} {
+			if got := fmt.Sprint(f.Work, f.Risks); strings.Contains(got, text) != slices.Contains(want, text) {
+				t.Errorf("%s: got %s, want %q in it: %t", lines, got, text, slices.Contains(want, text))
+			}
+		}
 	}
 }

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/bluegreen-go/bluegreen/internal/control/fleet/reporting"
 	"github.com/bluegreen-go/bluegreen/internal/control/preflight"
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/control/response"
@@ -15,6 +14,7 @@ import (
 
 var (
 	textCrossingMessages = message.Declare("migration.crossing", "%s sends to group %s of %s, which is not migrated")
+	textForeignMessages  = message.Declare("migration.foreign", "%s sends to group %s of %s, which follows channel %s")
 	textAskMigration     = message.Declare("migration.question", "the old code would get the messages of the new code: %s; promote accepts that, and so does messages: {migrate: false} in a plan")
 	textGroupObstacle    = message.Declare("migration.obstacle", "group %s: %s")
 	textNoMigration      = message.Declare("migration.no-option", "this program needs the option run.WithMigration")
@@ -32,7 +32,7 @@ type questionError struct{ event response.Event }
 func (e questionError) Error() string { return e.event.Sentence() }
 
 // migrateGroups does the migration of the plan. It returns a [questionError] if a changed service sends to a changed
-// consumer whose group stays shared. Other failures are only logged: no message is lost in such a group.
+// consumer whose group stays shared, or keeps another channel. Other failures are only logged: no message is lost in such a group.
 func (e *Executor) migrateGroups(ctx context.Context, rec *record.Record) error {
 	p := rec.ParsedPlan()
 	if !p.Messages.Migrate {
@@ -42,7 +42,13 @@ func (e *Executor) migrateGroups(ctx context.Context, rec *record.Record) error 
 	if ch == nil {
 		return nil
 	}
-	left, obstacles := e.tryMigration(ctx, rec, preflight.PendingGroups(p, ch, reports, rec.ChangesService))
+	// The rekey comes first, because a new group follows the same channel as the other groups of its service.
+	foreign, rekeyObstacle, err := e.tryRekey(ctx, rec, ch, reports)
+	if err != nil {
+		e.Log.Warn("release: cannot check whether consumer groups follow another channel; run bluegreen lint", "channel", rec.Channel, "error", err)
+	}
+	shared, obstacles := e.tryMigration(ctx, rec, preflight.PendingGroups(p, ch, reports, rec.ChangesService))
+	left, obstacles := slices.Concat(foreign, shared), message.Join(rekeyObstacle, obstacles)
 	if len(left) == 0 || ctx.Err() != nil {
 		return ctx.Err()
 	}
@@ -50,9 +56,12 @@ func (e *Executor) migrateGroups(ctx context.Context, rec *record.Record) error 
 	var crossings []message.Message
 	for _, g := range left {
 		names = append(names, g.Name)
-		senders := slices.DeleteFunc(reporting.SendersTo(reports, g.Name), func(service string) bool { return !ch.Has(service) || !rec.ChangesService(service) })
-		if len(senders) > 0 && rec.ChangesService(g.Service) {
-			crossings = append(crossings, textCrossingMessages.New(strings.Join(senders, ", "), g.Name, g.Service))
+		switch senders := strings.Join(preflight.ChangedSenders(ch, reports, g.Name, rec.ChangesService), ", "); {
+		case senders == "" || !rec.ChangesService(g.Service):
+		case g.Channel != "":
+			crossings = append(crossings, textForeignMessages.New(senders, g.Name, g.Service, g.Channel))
+		default:
+			crossings = append(crossings, textCrossingMessages.New(senders, g.Name, g.Service))
 		}
 	}
 	if len(crossings) > 0 && asksAboutMigration(rec) {
@@ -93,9 +102,14 @@ func (e *Executor) tryMigration(ctx context.Context, rec *record.Record, pending
 		return slices.Contains(migrated, g.Name) || err == nil && g.Obstacle.IsZero()
 	}
 	if err != nil {
-		reasons = message.Join(reasons, message.OfError(err).Abridge(strings.ReplaceAll(err.Error(), "\n", "; ")))
+		reasons = message.Join(reasons, oneLine(err))
 	}
 	return slices.DeleteFunc(pending, isDone), reasons
+}
+
+// oneLine returns the text of an error without line breaks.
+func oneLine(err error) message.Message {
+	return message.OfError(err).Abridge(strings.ReplaceAll(err.Error(), "\n", "; "))
 }
 
 // asksAboutMigration reports whether the release may wait for an operator in its first step. Users wait for a fix, and

@@ -33,6 +33,7 @@ type Executor struct {
 	Deployer     Deployer                                    // nil: as the plan configures
 	Commands     *given.Set                                  // that the runner may execute
 	Migrate      Migration                                   // may be nil
+	Rekey        Rekey                                       // may be nil
 	Prepare      func(context.Context, *record.Record) error // blocks until a controller has scaled the colours; may be nil
 	PollInterval time.Duration
 

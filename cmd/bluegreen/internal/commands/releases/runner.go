@@ -69,7 +69,7 @@ func (r *runner) withReleaseRunner(ctx context.Context, f func(s *store.Store, r
 	return r.client.WithStore(ctx, func(s *store.Store, conn *connect.Connection) error {
 		r.conn = conn
 		return f(s, release.NewRunner(s, release.WithAuthor(r.client.Author), release.WithFailFast(r.shouldFailFast), release.WithLogger(printer.SentenceLogger(slog.LevelInfo, r.events.logNotice)),
-			release.WithMigration(handover.Migrate), release.WithHostChecks(), release.WithCommands(r.client.Commands), release.WithEventObserver(r.events.logEvent),
+			release.WithMigration(handover.Migrate, handover.RekeyForRelease), release.WithHostChecks(), release.WithCommands(r.client.Commands), release.WithEventObserver(r.events.logEvent),
 			release.WithObserver(r.logChange), release.WithGateObserver(r.events.logGate), r.client.ConfigFilesOption(r.configFiles),
 			release.WithJob(r.job), release.WithSuspensionAtEnd()))
 	})

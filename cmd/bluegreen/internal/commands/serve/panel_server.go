@@ -69,7 +69,7 @@ func openPanel(ctx context.Context, client *session.Client, f panelFlags, s *sto
 		opts = append(opts, panel.WithTraffic(f.traceRecorder.Traffic))
 	}
 	if f.shouldRunReleases {
-		opts = append(opts, panel.WithRuns(release.WithAuthor(client.Author), release.WithPanelURL(f.externalURL), release.WithMigration(handover.Migrate)))
+		opts = append(opts, panel.WithRuns(release.WithAuthor(client.Author), release.WithPanelURL(f.externalURL), release.WithMigration(handover.Migrate, handover.RekeyForRelease)))
 	}
 	if f.brokers.NameServers != "" {
 		opts = append(opts, panel.WithMessages(p.messages.list))
