@@ -115,7 +115,7 @@ func TestPipelinesRollBackOnAFreshHost(t *testing.T) {
 	tier.Slow(t)
 	file, github, gitlab := readExample(t, "release.yaml"), readExample(t, "github-actions.yml"), readExample(t, "gitlab-ci.yml")
 	file = regexp.MustCompile(`(?m)^(ramp|verify):.*\n`).ReplaceAllString(file, "") + quickAcceptance
-	expand := strings.NewReplacer("$VERSION", "4f2a9c1", `"`, "", "web=", "payment=").Replace
+	expand := strings.NewReplacer("$VERSION", "4f2a9c1", "${ALLOW_ABORTED:-false}", "false", `"`, "", "web=", "payment=").Replace
 	for name, c := range map[string]struct{ pipeline, command, notify, templated string }{
 		"GitHub":             {github, "./deploy.sh", "", ""},
 		"GitLab with a chat": {gitlab, "./deploy.sh", "notify: [{urlFromEnv: CHAT_URL, events: [finished]}]\n", ""},
@@ -130,7 +130,7 @@ func TestPipelinesRollBackOnAFreshHost(t *testing.T) {
 				d.applyUntilAcceptance(true, expand(regexp.MustCompile(`exec bluegreen apply release.yaml (.*)`).FindStringSubmatch(c.pipeline)[1]))
 
 				onFreshHost(t, repository)
-				job := regexp.MustCompile(`exec bluegreen (rollback checkout "\$VERSION" --fail-fast)`).FindStringSubmatch(c.pipeline)[1]
+				job := regexp.MustCompile(`exec bluegreen (rollback checkout "\$VERSION" --fail-fast.*)`).FindStringSubmatch(c.pipeline)[1]
 				d.expectExecution(expand(job), nil, exit.OK, "rolled back")
 				if got := strings.Count(servers.chat, `"event":"finished"`); c.notify != "" && got != 2 {
 					t.Errorf("the chat has got %d ends, want those of the release and of its rollback", got)

@@ -75,12 +75,12 @@ func (p *pipeline) setPace(lines string) {
 	p.write("release.yaml", regexp.MustCompile(`(?m)^(ramp|verify):.*\n`).ReplaceAllString(p.read("pipeline/release.yaml"), "")+lines)
 }
 
-func (p *pipeline) start(step, version string) *Command {
+func (p *pipeline) start(step, version string, variables ...string) *Command {
 	if p.scripts[step] == "" {
 		p.t.Fatalf("the example has no step %s", step)
 	}
 	freshHost := "XDG_STATE_HOME=" + p.t.TempDir() // no job knows what an earlier one has applied
-	return p.startLogged(step, "/usr/bin/env", freshHost, "VERSION="+version, "GITHUB_STEP_SUMMARY=report.md", "bash", "-eo", "pipefail", "-c", p.scripts[step])
+	return p.startLogged(step, "/usr/bin/env", append(variables, freshHost, "VERSION="+version, "GITHUB_STEP_SUMMARY=report.md", "bash", "-eo", "pipefail", "-c", p.scripts[step])...)
 }
 
 func (m *machine) expectText(file, want string) {
@@ -151,6 +151,10 @@ func overtakeWithBadCode(p *pipeline) {
 	p.start("restore", New).ExpectExit(0)
 	p.start("report", New).ExpectExit(0)
 	p.expectText("report.md", "rolled back")
+	p.start("release", New).ExpectExit(exitRefused)
+	p.start("preview", New, "ALLOW_ABORTED=true").ExpectExit(0)
+	p.start("release", New, "ALLOW_ABORTED=true").ExpectExit(exitNeedsOperator) // the gate aborts it again
+	p.ExpectDeployed(Old)
 }
 
 // cancelAndRestore cancels a job whose new code has users. The job gives them to the old code, and the CI system ends the release.
