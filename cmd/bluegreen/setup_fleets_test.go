@@ -62,7 +62,6 @@ var faultyFleets = map[string]faultyFleet{
 	"unread-document": {plant: func(f *testFleet) { f.backend.Put(catalog.History+"checkout", "{") }},
 	"missing-claim":   {needsRelease: true, plant: func(f *testFleet) { f.setOwner("order", "") }},
 	"stale-claim":     {plant: func(f *testFleet) { f.setOwner("order", "checkout") }},
-	"shared-service":  {plant: func(f *testFleet) { f.mustRun("channel create billing --services payment") }},
 	"claimed-service": {plant: func(f *testFleet) {
 		f.mustRun("channel create billing --services payment")
 		f.mustRun("activate billing")

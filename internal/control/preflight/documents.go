@@ -143,12 +143,12 @@ func findUnreadDocuments(s *Snapshot) (all []Finding) {
 	return all
 }
 
-// channelsByService returns the names of the active or the idle channels that list each service.
-func (s *Snapshot) channelsByService(isActive bool) map[string][]string {
+// activeChannelsByService returns the names of the active channels that list each service.
+func (s *Snapshot) activeChannelsByService() map[string][]string {
 	names := map[string][]string{}
 	for _, c := range s.Channels {
 		for _, service := range c.Services {
-			if c.IsActive() == isActive {
+			if c.IsActive() {
 				names[service] = append(names[service], c.Name)
 			}
 		}
@@ -157,7 +157,7 @@ func (s *Snapshot) channelsByService(isActive bool) map[string][]string {
 }
 
 func findMissingClaims(s *Snapshot) (all []Finding) {
-	active := s.channelsByService(true)
+	active := s.activeChannelsByService()
 	for _, service := range sortedKeys(active) {
 		for _, name := range active[service] {
 			if s.Index != nil && s.Index.Owners[service] != name {
@@ -173,21 +173,11 @@ func findMissingClaims(s *Snapshot) (all []Finding) {
 	return all
 }
 
-func findSharedServices(s *Snapshot) (all []Finding) {
-	active, idle := s.channelsByService(true), s.channelsByService(false)
-	for _, service := range sortedKeys(idle) {
-		if names := slices.Concat(idle[service], active[service]); len(names) > 1 {
-			all = append(all, Finding{Subject: service, Text: textf("the service is listed by channels %s; only one of these channels can be active at a time", strings.Join(names, " and "))})
-		}
-	}
-	return all
-}
-
 func findStaleClaims(s *Snapshot) (all []Finding) {
 	if s.Index == nil {
 		return nil
 	}
-	active := s.channelsByService(true)
+	active := s.activeChannelsByService()
 	for _, service := range sortedKeys(s.Index.Owners) {
 		if owner := s.Index.Owners[service]; !slices.Contains(active[service], owner) && !s.isUnread(owner) {
 			all = append(all, Finding{

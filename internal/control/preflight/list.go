@@ -86,10 +86,6 @@ var documentChecks = []Check{{
 	Fault: "A channel without a release owns a service.", Remedy: "Run `finish` for that channel.",
 	WhyNot: "For the release of another channel, it is `claimed-service`.",
 }, {
-	Code: "shared-service", Find: findSharedServices, Effects: Effects{Lint: Warn},
-	Fault: "Several channels list one service.", Remedy: "Release them one after the other, or remove the service from one.",
-	WhyNot: "It matters only while another channel has a release, and is then `claimed-service`.",
-}, {
 	Code: "claimed-service", Find: eachChannel(findClaimedServices), Effects: Effects{Lint: Warn, Plan: Refuse, Begin: Refuse}, WaivedBy: ActivatesAnotherTime, Cause: OtherRelease,
 	Fault: "Another channel has a release with one of the services.", Remedy: "Wait for it with `apply --wait 1h`.",
 	WhyNot: "A release keeps its claims. A rollback cannot claim the service either, and reports that itself.",

@@ -256,7 +256,6 @@ func TestLintFindsProblemsInDocuments(t *testing.T) {
 		spoil func(m *Memory)
 		want  string
 	}{
-		{"a service in two channels", func(*Memory) {}, "notice: payment: the service is listed by channels billing and checkout"},
 		{"document gone", func(m *Memory) { m.Put(sdk.ChannelDataID("billing"), "") }, "bluegreen.channel.billing: the index lists this channel, but its document is gone"},
 		{"unknown field", func(m *Memory) { replace(m, sdk.ChannelDataID("billing"), "state:", "colour: red\nstate:") }, "colour"},
 		{"no YAML", func(m *Memory) { m.Put(sdk.ChannelDataID("billing"), "{") }, "problem: bluegreen.channel.billing"},
@@ -291,6 +290,11 @@ func TestLintFindsProblemsInDocuments(t *testing.T) {
 				t.Errorf("got %v, %v, want %q", found, err, tt.want)
 			}
 		})
+	}
+	s := New(NewMemory())
+	ok(s)
+	if found, err := s.Lint(t.Context()); err != nil || strings.Contains(fmt.Sprint(found), "billing and checkout") {
+		t.Errorf("got %v, %v, want no finding for a service in two idle channels", found, err)
 	}
 	if found := LintDocument("nonsense: 1"); len(found) != 1 {
 		t.Errorf("got %v", found)
