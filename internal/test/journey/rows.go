@@ -29,7 +29,7 @@ func Rows() []Row {
 		wiringRows(),
 		backgroundRows(),
 		trainRows(),
-		[]Row{bystanderRow(), rehearsalRow(), previewRow()},
+		[]Row{bystanderRow(), rehearsalRow(), previewRow(), teamsRow()},
 	)
 }
 

@@ -71,8 +71,9 @@ func RunWithLogins(t *testing.T, servers Servers, logins *Logins, rows []Row) {
 				m.createUsers(logins, row.Chain)
 			}
 			m.must(os.Symlink(filepath.Join(root, "examples/pipeline"), m.path("pipeline")))
-			m.must(os.Symlink(filepath.Join(root, "docs", entryPage), m.path(entryPage)))
-			m.must(os.Symlink(filepath.Join(root, "docs", previewPage), m.path(previewPage)))
+			for _, page := range []string{entryPage, previewPage, teamsPage} {
+				m.must(os.Symlink(filepath.Join(root, "docs", page), m.path(page)))
+			}
 			if m.isCrowded = len(row.Chain) >= trainSize; m.isCrowded {
 				row.Chain = m.withSmallerPrograms(root, row.Chain)
 			}
