@@ -11,7 +11,7 @@ import (
 )
 
 // thirdPartyCommands lists commands of other projects that the documents may contain.
-var thirdPartyCommands = []string{"cd", "curl", "docker", "export", "git", "grep", "helm", "java", "kill", "kind", "kubectl", "mqadmin"}
+var thirdPartyCommands = []string{"cd", "curl", "docker", "export", "git", "grep", "helm", "java", "kill", "kind", "kubectl", "mqadmin", "wait"}
 
 // shellLanguages lists the languages of code blocks that contain commands.
 var shellLanguages = []string{"sh", "bash", "shell", "console"}
