@@ -14,7 +14,7 @@ var (
 	textLostRevision   = message.Declare("risk.lost-revision", "processes follow a revision that Nacos has lost: %s")
 	remedyLostRevision = message.Declare("remedy.lost-revision", "run bluegreen restore with the last backup; if there is no backup, run bluegreen repair CHANNEL to recover the rules from the running processes")
 	textClaimedService = message.Declare("risk.service-in-other-release", "service %s is claimed by channel %s")
-	remedyWaitOrRemove = message.Declare("remedy.wait-or-remove-service", "wait until its release is over, as apply --wait 1h does, or remove the service from one of the two channels")
+	remedyWaitForClaim = message.Declare("remedy.wait-or-remove-service", "wait until its release is over, as apply --wait 1h does")
 )
 
 func sortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }
@@ -189,13 +189,16 @@ func findStaleClaims(s *Snapshot) (all []Finding) {
 	return all
 }
 
+// findClaimedServices names one service for each channel in the way, because a joint channel may share dozens with it.
 func findClaimedServices(s *Snapshot, c *Channel) (all []Finding) {
 	if s.Index == nil {
 		return nil
 	}
+	isNamed := map[string]bool{"": true, c.Name: true}
 	for _, service := range c.allServices() {
-		if owner := s.Index.Owners[service]; owner != "" && owner != c.Name {
-			all = append(all, Finding{Field: "channel", Text: textClaimedService.New(service, owner), Remedy: remedyWaitOrRemove.New()})
+		if owner := s.Index.Owners[service]; !isNamed[owner] {
+			isNamed[owner] = true
+			all = append(all, Finding{Field: "channel", Text: textClaimedService.New(service, owner), Remedy: remedyWaitForClaim.New()})
 		}
 	}
 	return all
