@@ -207,6 +207,12 @@ var faultyFleets = map[string]faultyFleet{
 	}},
 	"not-migrated":       {plant: func(f *testFleet) { f.consume("order", "stock", "orders") }},
 	"managed-group-name": {plan: "messages: {migrate: true}", plant: func(f *testFleet) { f.consume("order", strings.Repeat("g", 54), "orders") }},
+	"group-of-other-channel": {plan: "messages: {migrate: false}", plant: func(f *testFleet) {
+		f.mustRun("channel create billing --services payment")
+		f.migrate("payment", "billing")
+		f.report("payment", inventory.Section, `{"groups": {"payment": {"topics": {"orders": {"colors": true}}}}}`)
+		f.report("order", census.Section, `{"facts": {"sends": ["orders"]}}`)
+	}},
 	"dead-letter-reader": {plant: func(f *testFleet) {
 		f.consume("order", "stock", "orders")
 		f.consume("payment", "alarm", "%DLQ%stock")
