@@ -70,10 +70,7 @@ func TestEarlierReleaseIsRolledBackAlone(t *testing.T) {
 		w.awaitOutput(job, "green runs the old code")
 		job.cancel()
 		w.end(job, exit.Failed)
-		out := w.expect("dan", "rollback checkout order-v2", exit.OK, "order-v2 is rolled back")
-		if !regexp.MustCompile(`payment +v1 +v2 `).MatchString(out) {
-			t.Errorf("want the version that payment keeps in the last column:\n%s", out)
-		}
+		w.expect("dan", "rollback checkout order-v2", exit.OK, "order-v2 is rolled back", "unchanged: payment\n")
 		for _, again := range []string{"checkout", "checkout order-v2", "--service order"} {
 			w.expectExit("rollback "+again, exit.OK, "is rolled back")
 		}
@@ -136,5 +133,16 @@ func TestRollbackAsksAboutLaterReleasesOnlyInATerminal(t *testing.T) {
 			t.Errorf("want no question for the last release of a channel:\n%s", out)
 		}
 		w.wantVersions("order v1, payment v2")
+	})
+}
+
+func TestTableOfARollbackShowsThePatchThatStays(t *testing.T) {
+	withTeams(t, func(t *testing.T, w *teams) {
+		w.awaitOutput(w.start("ann", "apply manual.yaml --set order=v2"), "waits for an operator")
+		w.restart("payment", sdk.Blue, "patch")
+		w.restart("payment", sdk.Green, "patch")
+		if out := w.expect("ann", "rollback checkout", exit.OK); !regexp.MustCompile(`order +v2 +v1 .*\npayment +v1 +patch |payment +v1 +patch .*\norder +v2 +v1 `).MatchString(out) {
+			t.Errorf("want the version that each service has afterwards in the column TO:\n%s", out)
+		}
 	})
 }

@@ -50,6 +50,9 @@ func (a *account) services(health *verdict.Health, users Users) (table Services)
 	hasNoVerdict := health == nil && rec.LastVerdict().IsZero()
 	isInDoubt := users.Suffer() || hasNoVerdict || rec.State.IsRollback()
 	table.IsGoingBack = !rec.State.IsAbandoned && (rec.State.IsRollback() || rec.State.ReturnsFirstColor())
+	if !rec.Summary().Completed.IsZero() { // later releases may have changed the other services, and its rollback does not
+		rec.Facts.Patched = nil
+	}
 	for _, name := range rec.KnownServices() {
 		row := describeService(&rec, name, results[name])
 		if note, isWrong := wrong[name]; isWrong {
