@@ -182,7 +182,7 @@ stories: story-program ## The stories of the simulated world; a seed replays its
 	$(RUN_STORIES) $(if $(BLUEGREEN_SOAK),,-test.short) -test.run '$(value RUN)' -seeds $(SEEDS) $(ARGS) || $(EXPLAIN_PANIC)
 
 world: story-program ## Whole releases with random faults on a virtual clock; SEED=1 N=300, or STORY='outage/40s@deploy-blue'
-	$(RUN_STORIES) -test.run 'TestRandomStories$(if $(STORY),,|TestRandomTrains|TestRandomNights|TestColoursThatDiffer)' -n $(N) -story '$(STORY)' || $(EXPLAIN_PANIC)
+	$(RUN_STORIES) -test.run 'TestRandomStories$(if $(STORY),,|TestRandomTrains|TestRandomNights|TestRandomDays|TestColoursThatDiffer)' -n $(N) -story '$(STORY)' || $(EXPLAIN_PANIC)
 
 journeys: ## Releases as users run them: the built command, real processes, default gates; ROWS=short
 	BLUEGREEN_JOURNEYS=$(ROWS) $(GO) test -vet=off -count=1 -v -parallel 10 -timeout 1h -skip TestQuickRelease ./internal/test/journey

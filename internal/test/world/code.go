@@ -15,6 +15,7 @@ import (
 type Call struct {
 	Kind          string // call, message or job
 	Service, Host string
+	Version       string
 	Color         sdk.Color
 	IsNew         bool          // the process has the new code
 	Elapsed       time.Duration // since apply; negative before
@@ -77,7 +78,7 @@ func (p *process) work(kind string, r *request) int {
 	w, h := p.world, p.host
 	w.judge.onWork(kind, p, r)
 	c := Call{
-		Kind: kind, Service: h.service, Host: h.name, Color: h.color, IsNew: p.code() == newVersion,
+		Kind: kind, Service: h.service, Host: h.name, Version: p.version, Color: h.color, IsNew: p.code() == newVersion,
 		Elapsed: w.elapsed(), Uptime: time.Since(p.startedAt), Usual: w.random.between(2*ms, 20*ms), Random: w.random.fraction(),
 	}
 	capacity := 0.0

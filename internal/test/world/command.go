@@ -9,6 +9,8 @@ import (
 	"strings"
 	"sync/atomic"
 	"time"
+
+	"github.com/bluegreen-go/bluegreen/internal/wait/pause"
 )
 
 // runnerCommands lists the commands that carry out a release.
@@ -28,6 +30,29 @@ type command struct {
 	isLate                atomic.Bool // it was killed because it had not ended after a signal
 }
 
+// commandKey is the key of the command in the context of its HTTP requests.
+type commandKey struct{}
+
+// cancel sends a signal to a command, and kills it after the grace period. Only the first call has an effect.
+func (c *command) cancel() {
+	if c.isSignalled.Swap(true) {
+		return
+	}
+	c.signal()
+	if pause.For(c.ctx, gracePeriod) {
+		c.isLate.Store(true)
+		c.kill()
+	}
+}
+
+// wait blocks until a command has ended, and returns its exit code or [Killed].
+func (c *command) wait() int {
+	if <-c.ctx.Done(); c.isKilled.Load() {
+		return Killed
+	}
+	return <-c.exitCode
+}
+
 // kill ends a command as kill -9 does.
 func (c *command) kill() {
 	c.isKilled.Store(true)
@@ -38,7 +63,7 @@ func (c *command) kill() {
 func (w *world) startCommand(args ...string) *command {
 	c := &command{name: args[0], link: w.nacos.newLink(""), exitCode: make(chan int, 1), startedAt: time.Now()}
 	c.ctx, c.exit = context.WithCancel(w.ctx)
-	running, signal := context.WithCancel(c.ctx)
+	running, signal := context.WithCancel(context.WithValue(c.ctx, commandKey{}, c))
 	c.signal = signal
 	context.AfterFunc(c.ctx, c.link.kill)
 	withLock(&w.operator.mu, func() { w.operator.commands = append(w.operator.commands, c) })

@@ -53,7 +53,7 @@ func (w *world) oldKindOn(h *host, version string) string {
 
 // canStart reports whether a version would start on a host now.
 func (w *world) canStart(h *host, version string) bool {
-	isBlocked := h.startBlockers.Load() > 0 || w.decay.blackouts.Load() > 0
+	isBlocked := h.startBlockers.Load() > 0 || w.decay.blackouts.Load() > 0 || w.office.isDown(h.service, version)
 	return !isBlocked && w.badCode.Load().startsOn(h, version) && w.oldKindOn(h, version) != "nostart"
 }
 

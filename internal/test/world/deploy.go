@@ -62,6 +62,9 @@ func (w *world) serveDeployment(out http.ResponseWriter, in *http.Request) error
 	if err := errors.Join(ctx.Err(), json.NewDecoder(in.Body).Decode(d)); err != nil {
 		return err
 	}
+	if w.office != nil {
+		return w.office.deploy(ctx, d)
+	}
 	if w.Deploy == deployEarly {
 		ctx = w.ctx
 	}

@@ -106,13 +106,19 @@ func (j *judge) checkSetup(err error) {
 }
 
 // finish judges the final state, and returns the result.
-func (j *judge) finish() (r Result) {
+func (j *judge) finish() Result {
 	w := j.world
 	j.checkNoGaps()
 	j.checkLedger()
 	if w.record.Load().State.Over() && !w.operator.hasLostPlan.Load() && w.Application == nil {
 		j.checkEnd()
 	}
+	return j.findings()
+}
+
+// findings returns what the judge has recorded so far.
+func (j *judge) findings() (r Result) {
+	w := j.world
 	withLock(&j.mu, func() {
 		r = j.counts
 		r.Work = maps.Clone(r.Work)

@@ -189,6 +189,8 @@ func (j *judge) checkFinalVersions(state record.State) {
 func (w *world) combinationOf(p *process) string {
 	h := p.host
 	switch {
+	case w.office != nil: // a request may meet the old code of one channel and the new code of another
+		return ""
 	case w.Train == 0:
 		return p.code()
 	case w.wishes.isPatched(h.service), p.version == w.fleet.installedOn(group{h.service, h.color.Other()}):

@@ -9,8 +9,6 @@ import (
 	"strings"
 	"sync"
 	"time"
-
-	"github.com/bluegreen-go/bluegreen/internal/wait/pause"
 )
 
 // This file has the nights without a person. The jobs of examples/pipeline/github-actions.yml run one after the other.
@@ -123,9 +121,7 @@ func (w *world) awaitStep(c *command, release string) (exitCode int) {
 	case <-time.After(releaseLimit - w.elapsed()):
 		c.kill()
 	}
-	if exitCode = Killed; !c.isKilled.Load() {
-		exitCode = <-c.exitCode
-	}
+	exitCode = c.wait()
 	w.judge.checkStep(c, release, exitCode)
 	return exitCode
 }
@@ -133,14 +129,7 @@ func (w *world) awaitStep(c *command, release string) (exitCode int) {
 // cancelJob sends a signal to the command of the present job, and kills it after the grace period.
 func (w *world) cancelJob(Event) {
 	for _, c := range w.running(runnerCommands...) {
-		if c.isSignalled.Swap(true) {
-			continue
-		}
-		c.signal()
-		if pause.For(c.ctx, gracePeriod) {
-			c.isLate.Store(true)
-			c.kill()
-		}
+		c.cancel()
 	}
 }
 

@@ -65,6 +65,10 @@ func (w *world) hasReached(moment string) bool {
 
 // onPublish follows the release. Nacos calls it under its lock.
 func (w *world) onPublish(dataID, content string) {
+	if w.office != nil {
+		w.office.onPublish(dataID, content)
+		return
+	}
 	switch dataID {
 	case catalog.Release + channelName:
 		rec, err := record.Parse(channelName, content)

@@ -111,6 +111,25 @@ func newSetting[T any](name string, field *T, parse func(string) (T, error)) set
 	return setting{name, fmt.Sprint(*field), func(text string) (err error) { *field, err = parse(text); return err }}
 }
 
+func changeSetting(all []setting, name, text string) error {
+	for _, setting := range all {
+		if setting.name == name {
+			return setting.set(text)
+		}
+	}
+	return errors.New("no such setting")
+}
+
+// changedSettings returns a word for each setting that differs from its default.
+func changedSettings(all, defaults []setting) (words []string) {
+	for i, setting := range all {
+		if setting.text != defaults[i].text {
+			words = append(words, setting.name+"="+setting.text)
+		}
+	}
+	return words
+}
+
 func (s *Story) settings() []setting {
 	number := func(text string) (float64, error) { return strconv.ParseFloat(text, 64) }
 	word := func(text string) (string, error) { return text, nil }
@@ -146,12 +165,7 @@ func Parse(text string) (Story, error) {
 
 func (s *Story) parseWord(word string) (err error) {
 	if name, text, isSetting := strings.Cut(word, "="); isSetting {
-		for _, setting := range s.settings() {
-			if setting.name == name {
-				return setting.set(text)
-			}
-		}
-		return errors.New("no such setting")
+		return changeSetting(s.settings(), name, text)
 	}
 	cutDuration := func(text, separator string) (string, time.Duration) {
 		before, after, isFound := strings.Cut(text, separator)
@@ -224,13 +238,7 @@ func sortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys
 
 // String returns the text for [Parse], without the settings that have their default.
 func (s Story) String() string {
-	var words []string
-	defaults := new(defaultStory()).settings()
-	for i, setting := range s.settings() {
-		if setting.text != defaults[i].text {
-			words = append(words, setting.name+"="+setting.text)
-		}
-	}
+	words := changedSettings(s.settings(), new(defaultStory()).settings())
 	for _, e := range s.Events {
 		words = append(words, e.String())
 	}

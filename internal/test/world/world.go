@@ -107,6 +107,7 @@ type world struct {
 	workloads []workload
 	broker    *broker // nil without the workload messages
 	feed      *feed   // nil without [Story.Feed]
+	office    *office // nil except in a [Day]
 
 	outputFaults  outputFaults
 	calls         sync.Map     // *call, by ID
@@ -163,7 +164,11 @@ func runInBubble(t *testing.T, w *world, seed uint64, f func(*testing.T, *world)
 	defer func() { _ = os.RemoveAll(dir) }()
 	w.dir, w.random.source = dir, rand.New(rand.NewPCG(seed, 2))
 	install(w)
-	defer watchClock(fmt.Sprintf("seed %d: %v", seed, w.Story))()
+	var text fmt.Stringer = w.Story
+	if w.office != nil {
+		text = w.office.Day
+	}
+	defer watchClock(fmt.Sprintf("seed %d: %v", seed, text))()
 	replay.Test(t, seed, func(t *testing.T) { f(t, w) })
 }
 
