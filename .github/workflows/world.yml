@@ -13,7 +13,7 @@ jobs:
         with: {persist-credentials: false}
       - uses: actions/setup-go@v6.0.0
         with: {go-version: "1.27", check-latest: true}
-      # Each run has seeds of its own. It also draws 600 trains, and 600 nights without a person.
+      # Each run has seeds of its own. It also draws 600 trains, 600 nights without a person, and 150 working days.
       - run: make world SEED="$((GITHUB_RUN_NUMBER * 100000))" N=3000
       - if: failure()
         uses: actions/upload-artifact@v4.6.2
@@ -38,6 +38,7 @@ jobs:
       - uses: actions/setup-go@v6.0.0
         with: {go-version: "1.27", check-latest: true}
       - run: make stories RUN=TestAims ARGS='-test.v -aims 100'
+      - run: make stories RUN=TestWaitsOfTeams ARGS='-test.v -days 3'
       - if: failure()
         uses: actions/upload-artifact@v4.6.2
         with: {name: aim-journals, path: bin/journals}

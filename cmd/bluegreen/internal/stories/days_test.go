@@ -60,15 +60,15 @@ func TestNamedDays(t *testing.T) {
 	}
 }
 
-// TestRandomDays also runs a few days without the flag -n.
+// TestRandomDays also runs one day without the flag -n.
 func TestRandomDays(t *testing.T) {
-	for seed := *seedFlag; seed < *seedFlag+cmp.Or(*countFlag/20, 2); seed++ {
+	for seed := *seedFlag; seed < *seedFlag+cmp.Or(*countFlag/20, 1); seed++ {
 		d := world.DrawDay(seed)
 		if *dayFlag != "" {
 			d = parseDay(t, *dayFlag)
 		}
 		fmt.Printf("seed %d: %v\n", seed, d)
-		r := spendDay(t, d, seed, fmt.Sprintf("make stories SEED=%d RUN=TestRandomDays ARGS='-n=20 -day=%q'", seed, d))
+		r := spendDay(t, d, seed, fmt.Sprintf("make stories SEED=%d RUN=TestRandomDays ARGS='-day=%q'", seed, d))
 		fmt.Printf("  %s\n", formatExitCodes(r))
 	}
 }
