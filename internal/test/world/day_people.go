@@ -77,19 +77,16 @@ func (o *office) mendOutage(service, version string) {
 	}
 }
 
-// pauseRelease pauses the release of a job for a time. The pause ends the job, so the person then runs it again.
+// pauseRelease pauses the release of a job for a time. If the job has ended meanwhile, the person runs it again.
 func (o *office) pauseRelease(job *dayJob) {
-	isUnfinished := func() (is bool) {
-		withLock(&o.mu, func() { is = o.releaseOf(job) != nil })
-		return is
-	}
-	if !isUnfinished() || !o.world.command("pause", job.channel, "--note", "acceptance test") {
+	var isUnfinished, isRunning bool
+	read := func() { isUnfinished, isRunning = o.releaseOf(job) != nil, job.isRunning }
+	if withLock(&o.mu, read); !isUnfinished || !o.world.command("pause", job.channel, "--note", "acceptance test") {
 		return
 	}
 	withLock(&o.mu, func() { job.isPaused = true })
-	defer withLock(&o.mu, func() { job.isPaused = false })
-	if pause.For(o.world.ctx, pauseTime) && isUnfinished() {
-		o.world.command("resume", job.channel)
+	pause.For(o.world.ctx, pauseTime)
+	if withLock(&o.mu, func() { job.isPaused = false; read() }); isUnfinished && o.world.command("resume", job.channel) && !isRunning {
 		o.runJob(job)
 	}
 }

@@ -25,8 +25,8 @@ var namedDays = []struct{ name, day, exitCodes, versions string }{
 		"v2:0 v3:0 v4:137 v5:0 v6:0", "a1=v6 b1=v3 c1=v5",
 	},
 	{
-		"another team meets a pause and a cancelled job", "shared=true a1@0s,pause/60s b1@70s c1@7m,shutdown/70s b1@7m30s",
-		"v2:10,0 v3:0 v4:10,0 v5:0", "a1=v2 b1=v5 c1=v1",
+		"other teams meet a cancelled job and a pause", "shared=true c1@0s,shutdown/130s b1@135s,pause/120s a1@140s",
+		"v2:1,0 v3:0 v4:0", "a1=v4 b1=v3 c1=v1",
 	},
 	{
 		"an earlier release is rolled back first", "shared=true a1@0s,rollback/2m b1@10s c1@20s b1@30s",
