@@ -89,6 +89,21 @@ func TestAbortBeforeActivationEndsRelease(t *testing.T) {
 	})
 }
 
+func TestReplacementFinishesAnAbortThatEndsTheRelease(t *testing.T) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
+		if _, err := w.newRunner().Begin(t.Context(), shopPlan); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := w.newRunner().Submit(t.Context(), "checkout", record.Abort, "wrong file"); err != nil {
+			t.Fatal(err)
+		}
+		<-time.After(time.Minute)
+		if rec, err := w.newRunner().Replace(t.Context(), withReleaseName(quickPlan, "r2"), ""); err != nil || rec.Release() != "r2" {
+			t.Errorf("got %v, want the release r2", err)
+		}
+	})
+}
+
 // slowStoppingDeployer is a deployer that returns some time after its context ends.
 type slowStoppingDeployer struct {
 	started, stopped chan struct{}

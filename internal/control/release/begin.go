@@ -254,16 +254,27 @@ func (r *Runner) Replace(ctx context.Context, text, stage string) (*record.Recor
 	if err := r.withoutLog().prepareOrRefuse(ctx, &b); err != nil { // before anything is aborted
 		return nil, err
 	}
-	aborting := *r // another job may have been faster, and its release must not be aborted
-	aborting.expectedRevision = cmp.Or(r.expectedRevision, b.previousRelease.Revision)
-	now, err := aborting.Abort(ctx, b.record.Channel, "replaced by release "+b.record.Release())
-	_, isMoved := errors.AsType[*MovedError](err)
-	hasMovedOn := now != nil && now.Revision != b.previousRelease.Revision // for example, its runner has ended the abort
-	isOutdated := hasMovedOn && (errors.Is(err, record.ErrIllegal) || isMoved && r.expectedRevision == 0)
-	if err != nil && !isOutdated {
+	if err := r.AbortFor(ctx, b.previousRelease, b.record.Release()); err != nil {
 		return nil, err
 	}
 	return r.Replace(ctx, text, stage)
+}
+
+// AbortFor aborts a release that is in the way of the named one. It does nothing if the release has changed meanwhile.
+func (r *Runner) AbortFor(ctx context.Context, last *record.Record, next string) error {
+	if last.IsEndingUnchanged() { // an earlier abort was interrupted
+		_, err := r.finishAbort(ctx, last)
+		return err
+	}
+	aborting := *r // another job may have been faster, and its release must not be aborted
+	aborting.expectedRevision = cmp.Or(r.expectedRevision, last.Revision)
+	now, err := aborting.Abort(ctx, last.Channel, "replaced by release "+next)
+	_, isMoved := errors.AsType[*MovedError](err)
+	hasMovedOn := now != nil && now.Revision != last.Revision // for example, its runner has ended the abort
+	if hasMovedOn && (errors.Is(err, record.ErrIllegal) || isMoved && r.expectedRevision == 0) {
+		return nil
+	}
+	return err
 }
 
 // withoutLog returns a runner that prepares a release without its warnings, for a release that it does not store.

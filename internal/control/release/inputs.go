@@ -77,6 +77,11 @@ func (r *Runner) prepareInput(ctx context.Context, rec *record.Record, in record
 	}
 	switch in {
 	case record.Abort:
+		if rec.EndsWithAbort() {
+			if st, err := r.client().Fenced(rec).Status(ctx, rec.Channel); err == nil { // without it, the end waits for all services
+				rec.RecordDownOnWayBack(st)
+			}
+		}
 		return r.reader().CheckAbortPossible(ctx, rec)
 	case record.Retry:
 		ch, err := r.client().Rules(ctx, rec.Channel)

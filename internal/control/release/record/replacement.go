@@ -111,6 +111,18 @@ func (r *Record) keepsAcceptedVersion(service string) bool {
 // HasChangedNoCode reports whether the release has begun no deployment, or only deployments that have returned errors.
 func (r *Record) HasChangedNoCode() bool { return !r.State.Deployed || r.hasNoAcceptedDeployment() }
 
+// EndsWithAbort reports whether an abort would end the release, because both colours serve with the old code.
+func (r *Record) EndsWithAbort() bool {
+	next, _, err := r.Next(Abort)
+	return err == nil && !next.Deployed && next.ReturnsFirstColor()
+}
+
+// IsEndingUnchanged reports whether only the last step is left of a release that has deployed nothing.
+func (r *Record) IsEndingUnchanged() bool {
+	s := r.State
+	return s.Status == Running && !s.Deployed && s.route() == returning && r.Step().Kind == plan.Finish
+}
+
 // ServicesMissingIn returns the services whose code this release changes, and that a plan does not name. As its
 // replacement, the plan would take their code back.
 func (r *Record) ServicesMissingIn(p *plan.Plan) []string {

@@ -87,7 +87,7 @@ func withoutDelays(steps []plan.Step) []plan.Step {
 // colour can serve with the old code, and otherwise the deployment of both colours. It does no I/O.
 func (r *Record) ChooseRollback(st *store.Status) {
 	r.RecordPatches(st)
-	r.recordDownAtRollback(st)
+	r.RecordDownOnWayBack(st)
 	if r.State.route().restoresSecond() || !r.State.Deployed {
 		return
 	}
@@ -181,8 +181,8 @@ func (r *Record) DescribeLostOldCode(service string) message.Message {
 	return obstacleOldServiceGone.New(message.Color(r.First().Other()), service)
 }
 
-// recordDownAtRollback records the services that are down, and that a rollback cannot mend.
-func (r *Record) recordDownAtRollback(st *store.Status) {
+// RecordDownOnWayBack records the services that are down, and that the way back cannot mend.
+func (r *Record) RecordDownOnWayBack(st *store.Status) {
 	if !st.Unreadable.IsZero() {
 		return
 	}
