@@ -103,3 +103,18 @@ func TestJobsWithOneNameDoNotUndoEachOther(t *testing.T) {
 		w.end(order, exit.OK)
 	})
 }
+
+func TestJobsKeepTheirOrderBehindAReleaseThatEachMayReplace(t *testing.T) {
+	for _, offset := range []time.Duration{0, time.Second} { // each job asks first once
+		withTeams(t, func(_ *testing.T, w *teams) {
+			cancelled := w.start("ann", "apply checkout.yaml --set order=v2")
+			second := w.start("bob", "apply checkout.yaml --set payment=v2"+pipelineFlags)
+			third := w.start("cem", "apply checkout.yaml --set order=v3"+pipelineFlags)
+			w.pass(offset)
+			cancelled.cancel()
+			w.end(second, exit.OK)
+			w.end(third, exit.OK)
+			w.wantDeployed("payment v2, order v3")
+		})
+	}
+}

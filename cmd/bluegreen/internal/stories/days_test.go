@@ -37,6 +37,14 @@ var namedDays = []struct{ name, day, exitCodes, versions string }{
 		"v2:0 v3:0 v4:0 v5:0 v6:0 v7:0", "a1=v1 b1=v7 c1=v5",
 	},
 	{
+		"a job ends a failed release, and lets the rollback go first", "a1@0s,rollback/40s a1@10s a1@20s",
+		"v2:0,0 v3:10 v4:0", "a1=v4 b1=v1 c1=v1",
+	},
+	{
+		"a service dies in the release of another team", "shared=true a1@0s,fix/1m,down b1@10s c1@20s",
+		"v2:0 v3:10 v4:0 v5:0", "a1=v5 b1=v1 c1=v4",
+	},
+	{
 		"old jobs are repeated", "a1@0s,repeat/8m a1+b1@10s c1@0s,bad,repeat/1m",
 		"v2:0,4 v3:0 v4:10,4", "a1=v3 b1=v3 c1=v1",
 	},

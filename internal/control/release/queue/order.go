@@ -23,6 +23,8 @@ type Job struct {
 	// Changes lists the services that the job changes. It is empty if the job may change each service of its channel.
 	Changes []string `yaml:"changes,flow,omitempty" json:"services,omitempty"`
 	Kind    Kind     `yaml:"kind,omitempty" json:"kind,omitempty"`
+	// Replaces means that the job has --replace.
+	Replaces bool `yaml:"replaces,omitempty" json:"-"`
 	// IsStalled means that the job waits for a release that needs an operator.
 	IsStalled bool `yaml:"stalled,omitempty" json:"-"`
 	// Beat grows while the job lives. At is the time of the last beat by the job's clock; only displays read it.

@@ -37,7 +37,7 @@ func (b *beginning) beginInTurn(ctx context.Context, findStored func(context.Con
 		return nil, err
 	}
 	t := &turn{beginning: b, line: line, deadline: time.Now().Add(b.flags.otherReleaseTimeout)}
-	t.place = enterQueue(ctx, b.client, b.store, queue.Job{Channel: b.stage.Channel, Release: b.stage.Release, Changes: release.NamedServices(b.stage.Plan)})
+	t.place = enterQueue(ctx, b.client, b.store, queue.Job{Channel: b.stage.Channel, Release: b.stage.Release, Changes: release.NamedServices(b.stage.Plan), Replaces: b.flags.shouldReplace})
 	if t.place != nil {
 		defer func() { t.place.Leave(ctx, stored == nil && err == nil && t.kind != queue.Revert) }()
 	}
@@ -65,7 +65,7 @@ func (t *turn) attempt(ctx context.Context) (*obstacle, error) {
 	o := &obstacle{Waiting: position.Ahead}
 	if len(position.Ahead) > 0 {
 		o.Holders = t.readHolders(ctx)
-		if t.classify(ctx, o.Holders); t.kind != "" || t.takesOver(ctx, o.Holders) {
+		if t.classify(ctx, o.Holders); t.kind != "" || t.takesOver(ctx, o.Contention) {
 			o.Waiting = nil
 		}
 	}
@@ -138,9 +138,35 @@ func (t *turn) ownRelease(holders []status.Holder) *record.Record {
 
 // takesOver reports whether the job may replace the release in its way. The jobs before it may all be waiting for that.
 // A plan with the name of that release gets its answer at once too.
-func (t *turn) takesOver(ctx context.Context, holders []status.Holder) bool {
-	last := t.ownRelease(holders)
-	return last != nil && t.flags.shouldReplace && (last.Release() == t.stage.Release || t.releases.MayReplace(ctx, last, t.stage.Plan))
+//
+// A job that waits leaves the release to an earlier one that may replace it too. If an abort ends the release, the job
+// only aborts it, and keeps its turn.
+func (t *turn) takesOver(ctx context.Context, c status.Contention) bool {
+	last := t.ownRelease(c.Holders)
+	switch {
+	case last == nil, !t.flags.shouldReplace:
+		return false
+	case last.Release() == t.stage.Release:
+		return true
+	case !t.releases.MayReplace(ctx, last, t.stage.Plan):
+		return false
+	case !t.flags.waits():
+		return true
+	case slices.ContainsFunc(c.Waiting, func(j queue.Job) bool { return mayReplace(j, last) }):
+		return false
+	case !last.EndsWithAbort():
+		return true
+	}
+	if err := t.releases.AbortFor(ctx, last, t.stage.Release); err != nil && ctx.Err() == nil {
+		t.client.Out.Logf("warning: release %s is still in the way: %v\n", last.Release(), err)
+	}
+	return false
+}
+
+// mayReplace reports whether the flags and the services of a waiting job let it replace a stopped release.
+func mayReplace(j queue.Job, rec *record.Record) bool {
+	namesAll := len(record.Without(changedServices(rec), j.Changes)) == 0
+	return j.Replaces && j.Channel == rec.Channel && (namesAll || rec.HasChangedNoCode())
 }
 
 // advise returns the next command, or "".
