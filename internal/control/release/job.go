@@ -132,9 +132,11 @@ func (r *Runner) BeginsAgain(ctx context.Context, completed *record.Record) bool
 	return err == nil && len(p.successors(completed.Summary())) > 0
 }
 
-// refuseOlderJob returns an error if a new release would undo that of a later job. A pipeline gives a release the name
-// of its commit, so a completed name marks a job that is repeated.
+// refuseOlderJob returns an error if a new release would undo that of a later job.
 func (r *Runner) refuseOlderJob(p past, rec *record.Record) error {
+	if err := r.refuseRepeatedJob(p, rec); err != nil { // first, because another run would not help
+		return err
+	}
 	for _, service := range rec.Summary().Services {
 		e := p.find(func(e *archiveEntry) bool {
 			return e.Service(service.Name).Brings(service.From) && (e.isCompleted() || e.Ended.IsZero())
@@ -143,6 +145,12 @@ func (r *Runner) refuseOlderJob(p past, rec *record.Record) error {
 			return textOvertaken.NewError(rec.Channel, ErrOvertaken, (&successor{e.Summary, service.Name, service.From}).Message())
 		}
 	}
+	return nil
+}
+
+// refuseRepeatedJob is the part of [Runner.refuseOlderJob] for a job that runs again. A pipeline gives a release the name
+// of its commit, so a completed name marks such a job.
+func (r *Runner) refuseRepeatedJob(p past, rec *record.Record) error {
 	if r.job.Name == "" || !isLastStage(rec) { // an earlier stage must pass again before the last one may begin
 		return nil
 	}
