@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
@@ -95,9 +96,25 @@ func TestCommandWithoutWaitDoesNotPassALivingJob(t *testing.T) {
 		joint := w.start("bob", "apply checkout.yaml --set order=v3,payment=v3 --wait 1h")
 		w.expect("cem", "apply payments.yaml --set payment=v4", exit.Refused, "other jobs go first", "--wait 1h (waits for its turn)")
 		joint.cancel()
-		w.end(joint, exit.Failed)
+		w.end(joint, exit.Failed, "stopped while it waited for its turn")
 		if out := w.expect("cem", "apply payments.yaml --set payment=v4", exit.OK); strings.Contains(out, "waiting") {
 			w.t.Errorf("a cancelled job has kept its place:\n%s", out)
 		}
+	})
+}
+
+func TestWaitingJobsKeepTheirOrderInAnOutageOfNacos(t *testing.T) {
+	withTeams(t, func(_ *testing.T, w *teams) {
+		w.awaitOutput(w.start("ann", "apply orders.yaml --set order=v2"), "blue has 50%")
+		w.mustRun("pause orders")
+		second := w.start("bob", "apply orders.yaml --set order=v3"+pipelineFlags)
+		third := w.start("cem", "apply orders.yaml --set order=v4"+pipelineFlags)
+		w.backend.SetError(errors.New("connection refused"))
+		w.pass(3 * time.Minute)
+		w.backend.SetError(nil)
+		w.mustRun("resume orders")
+		w.end(second, exit.OK)
+		w.end(third, exit.OK)
+		w.wantDeployed("order v2, order v3, order v4")
 	})
 }

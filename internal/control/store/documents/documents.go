@@ -58,6 +58,9 @@ func (c Client) warnOnce(err error) {
 // retryInterval is the time between two attempts.
 const retryInterval = time.Second
 
+// ErrUnavailable is wrapped by the error of a request that has failed for the whole [Client.RetryTimeout].
+var ErrUnavailable = errors.New("the backend is unavailable")
+
 // Retry calls f, which uses the backend, and repeats this while the backend is unavailable. subject
 // names the request in the warning.
 func (c Client) Retry(ctx context.Context, subject message.Message, f func() error) error {
@@ -82,8 +85,11 @@ func (c Client) Retry(ctx context.Context, subject message.Message, f func() err
 			c.State.hasBackendResponded.Store(true)
 			delay = refusalDelays.Next()
 		}
-		if !c.State.hasBackendResponded.Load() || time.Since(began) >= c.RetryTimeout {
+		if !c.State.hasBackendResponded.Load() || c.RetryTimeout == 0 {
 			return err
+		}
+		if time.Since(began) >= c.RetryTimeout {
+			return message.Error(message.OfError(err), errors.Join(err, ErrUnavailable))
 		}
 		if !warned {
 			warned = true

@@ -11,6 +11,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/release/queue"
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/control/status"
+	"github.com/bluegreen-go/bluegreen/internal/control/store/documents"
 	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -44,16 +45,24 @@ func (b *beginning) beginInTurn(ctx context.Context, findStored func(context.Con
 	w := &waiting{client: b.client, store: b.store, deadline: t.deadline}
 	for {
 		o, err := t.attempt(ctx)
-		if o == nil {
-			return nil, err
+		if o != nil && t.mayRepeat(t.ownRelease(o.Holders)) {
+			stored, err = findStored(ctx) // another run of this job may have been faster
 		}
-		if stored, err = findStored(ctx); err != nil || stored != nil { // another run of this job was faster
-			return stored, err
+		switch {
+		case errors.Is(err, documents.ErrUnavailable) && time.Now().Before(t.deadline): // the job keeps its number
+			continue
+		case o == nil, err != nil, stored != nil:
+			return stored, w.explainInterruption(ctx, err)
 		}
 		if err := w.pauseFor(ctx, o); err != nil {
 			return nil, err
 		}
 	}
+}
+
+// mayRepeat reports whether the job may repeat the last release of its channel. unfinished is nil if that one is over.
+func (t *turn) mayRepeat(unfinished *record.Record) bool {
+	return unfinished == nil || unfinished.Release() == t.stage.Release || unfinished.ParsedPlan().IsConfigOnly()
 }
 
 // attempt begins the release, or returns what it must wait for, or an error.

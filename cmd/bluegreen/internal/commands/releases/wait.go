@@ -83,9 +83,17 @@ func (w *waiting) pauseFor(ctx context.Context, o *obstacle) error {
 		w.client.Activity.Set("waiting: "+o.refusal.Error(), 0)
 	}
 	if !pause.For(ctx, interval) {
-		return context.Cause(ctx)
+		return w.explainInterruption(ctx, ctx.Err())
 	}
 	return nil
+}
+
+// explainInterruption replaces the error of a command that was interrupted in its wait. It returns other errors as they are.
+func (w *waiting) explainInterruption(ctx context.Context, err error) error {
+	if err == nil || ctx.Err() == nil || w.logged == "" {
+		return err
+	}
+	return fmt.Errorf("the command was stopped while it waited for its turn: %w", context.Cause(ctx))
 }
 
 // explain returns the refusal with the releases in the way, the waiting jobs and the next command.
