@@ -98,6 +98,7 @@ func (o *office) checkTakeover(s *step, other *dayJob) {
 // checkExit judges the exit code of a step.
 func (o *office) checkExit(s *step, exitCode int) {
 	j, job := &o.world.judge, s.job
+	cut, isCut := job.twist(twistCut)
 	switch {
 	case s.isLate.Load():
 		j.breaks(punctual, "%v still ran after %v", s, gracePeriod)
@@ -106,7 +107,8 @@ func (o *office) checkExit(s *step, exitCode int) {
 		j.breaks(delivers, "%v has ended while these versions are in force: %v", s, o.inForce)
 	case exitCode == 0 && s.kind == stepRollback && o.isInstalled(job):
 		j.breaks(delivers, "%v has left its version", s)
-	case exitCode == 0, s.hasBegun, s.isSignalled.Load(), s.isKilled.Load(), !s.lastCut.IsZero(), time.Since(s.startedAt) >= waitLimit:
+	case exitCode == 0, s.hasBegun, s.isSignalled.Load(), s.isKilled.Load(), time.Since(s.startedAt) >= waitLimit:
+	case isCut && cut.Delay < arrivalTime && !s.lastCut.IsZero(): // it has lost Nacos before it began to wait
 	case !o.mayRefuse(s, exitCode):
 		j.breaks(admits, "%v exits %d while these versions are in force: %v", s, exitCode, o.inForce)
 	}
