@@ -38,7 +38,7 @@ jobs:
       - uses: actions/setup-go@v6.0.0
         with: {go-version: "1.27", check-latest: true}
       - run: make stories RUN=TestAims ARGS='-test.v -aims 100'
-      - run: make stories RUN=TestWaitsOfTeams ARGS='-test.v -days 3'
+      - run: make stories RUN=TestWaitsOfTeams ARGS='-test.v -pushes 192'
       - if: failure()
         uses: actions/upload-artifact@v4.6.2
         with: {name: aim-journals, path: bin/journals}

@@ -12,7 +12,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/test/world"
 )
 
-var daysFlag = flag.Uint64("days", 0, "number of days for each row of TestWaitsOfTeams")
+var pushesFlag = flag.Int("pushes", 0, "each row of TestWaitsOfTeams simulates whole days until it has so many pushes")
 
 const (
 	// computedDays is enough for a mean wait that chance changes by a few percent.
@@ -36,8 +36,8 @@ var waitRows = map[string]waitRow{
 // TestWaitsOfTeams measures the table in docs/performance.md. Waits differ much from day to day, and a simulated day is
 // expensive. So the test also computes the waits of many days from the simulated times of the releases.
 func TestWaitsOfTeams(t *testing.T) {
-	if *daysFlag == 0 {
-		t.Skip("a measurement, which needs many runs: set -days")
+	if *pushesFlag == 0 {
+		t.Skip("a measurement, which needs many runs: set -pushes")
 	}
 	for _, name := range slices.Sorted(maps.Keys(waitRows)) {
 		t.Run(name, waitRows[name].measure)
@@ -46,7 +46,7 @@ func TestWaitsOfTeams(t *testing.T) {
 
 func (row waitRow) measure(t *testing.T) {
 	var simulated, recomputed, times []time.Duration
-	for seed := *seedFlag; seed < *seedFlag+*daysFlag; seed++ {
+	for seed := *seedFlag; len(simulated) < *pushesFlag; seed++ {
 		d := world.DrawWorkload(seed, row.releases, row.isShared)
 		r := spendDay(t, d, seed, replayCommandForSeed(t, seed))
 		for _, job := range r.Jobs {
