@@ -118,3 +118,18 @@ func TestWaitingJobsKeepTheirOrderInAnOutageOfNacos(t *testing.T) {
 		w.wantDeployed("order v2, order v3, order v4")
 	})
 }
+
+func TestRevertLetsAWaitingRollbackOfItsChannelGoFirst(t *testing.T) {
+	for _, offset := range []time.Duration{0, time.Second} { // each command asks first once
+		withTeams(t, func(_ *testing.T, w *teams) {
+			w.ship("ann", "checkout.yaml --set order=v2")
+			w.ship("cem", "checkout.yaml --set payment=v2")
+			w.start("cem", "apply checkout.yaml --set payment=v3")
+			rollback := w.start("ann", "rollback --service order --wait 1h")
+			w.pass(offset)
+			w.ship("cem", "checkout.yaml --set payment=v2 --release back --wait 1h")
+			w.end(rollback, exit.OK)
+			w.wantDeployed("order v2, payment v2, payment v3, order v1, payment v2")
+		})
+	}
+}

@@ -42,8 +42,14 @@ const (
 	Fix      Kind = "fix" // of an outage
 )
 
-// goesFirst reports whether the job waits behind no other job.
+// goesFirst reports whether the job goes before those that wait for their turn.
 func (j *Job) goesFirst() bool { return j.Kind != "" }
+
+// Passes reports whether the kind of the job frees it from waiting behind another one. Only one release can begin in a
+// channel, so a revert or a fix does not pass the others that go first there.
+func (j *Job) Passes(earlier *Job) bool {
+	return j.Kind == Rollback || j.goesFirst() && (!earlier.goesFirst() || earlier.Channel != j.Channel)
+}
 
 // Begun is a release that a job has begun.
 type Begun struct {
@@ -79,10 +85,13 @@ func shareAny(a, b []string) bool {
 // inOrder returns the jobs in the order in which they begin.
 func inOrder(jobs []Job) []Job {
 	rank := func(j *Job) int {
-		if j.goesFirst() {
+		switch {
+		case j.Kind == Rollback:
 			return 0
+		case j.goesFirst():
+			return 1
 		}
-		return 1
+		return 2
 	}
 	return slices.SortedFunc(slices.Values(jobs), func(a, b Job) int {
 		return cmp.Or(cmp.Compare(rank(&a), rank(&b)), cmp.Compare(a.Number, b.Number), cmp.Compare(a.ID, b.ID))
@@ -99,8 +108,11 @@ func ahead(jobs []Job, id string, members Members) []Job {
 	for i := range jobs {
 		j := &jobs[i]
 		var blockers []Job
-		for k := 0; k < i && !j.goesFirst(); k++ {
+		for k := range i {
 			earlier := &jobs[k]
+			if j.Passes(earlier) {
+				continue
+			}
 			// In one channel, both jobs wait for the same release. So the earlier one delays nothing, and keeps its turn.
 			yields := isBehindStalled[k] || earlier.IsStalled && earlier.Channel != j.Channel
 			if shareAny(members.changedBy(earlier), members.changedBy(j)) || !yields && members.Overlap(earlier, j) {

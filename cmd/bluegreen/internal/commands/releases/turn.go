@@ -74,7 +74,10 @@ func (t *turn) attempt(ctx context.Context) (*obstacle, error) {
 	o := &obstacle{Waiting: position.Ahead}
 	if len(position.Ahead) > 0 {
 		o.Holders = t.readHolders(ctx)
-		if t.classify(ctx, o.Holders); t.kind != "" || t.takesOver(ctx, o.Contention) {
+		t.classify(ctx, o.Holders) // the queue may not know the kind yet
+		own := queue.Job{Channel: t.stage.Channel, Kind: t.kind}
+		o.Waiting = slices.DeleteFunc(o.Waiting, func(j queue.Job) bool { return own.Passes(&j) })
+		if len(o.Waiting) > 0 && t.takesOver(ctx, o.Contention) {
 			o.Waiting = nil
 		}
 	}
