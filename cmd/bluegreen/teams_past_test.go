@@ -146,3 +146,18 @@ func TestTableOfARollbackShowsThePatchThatStays(t *testing.T) {
 		}
 	})
 }
+
+func TestFixOfAServiceThatIsDownKnowsItsVersionFromAnotherChannel(t *testing.T) {
+	for _, hasOwnPast := range []bool{false, true} {
+		withTeams(t, func(_ *testing.T, w *teams) {
+			if hasOwnPast {
+				w.ship("ann", "orders.yaml --set order=v2")
+			}
+			w.ship("bob", "checkout.yaml --set order=v3")
+			w.stop("order", sdk.Blue)
+			w.stop("order", sdk.Green)
+			w.ship("ann", "orders.yaml --set order=v4")
+			w.expect("ann", "report orders", exit.OK, "| order | v3 | v4 |")
+		})
+	}
+}

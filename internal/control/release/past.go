@@ -72,6 +72,27 @@ func (p past) inForce(service string) *archiveEntry {
 	return p.find(func(e *archiveEntry) bool { return e.isCompleted() && e.Changes(service) })
 }
 
+// readReleasedElsewhere implements the field of [observe.Reader]. After an error, only the channel's own releases count.
+func (r *Runner) readReleasedElsewhere(ctx context.Context, channel string) map[string]string {
+	p, _ := r.readPast(ctx, channel)
+	versions := map[string]string{}
+	for _, e := range p {
+		if e.Channel == channel {
+			break
+		}
+		for _, service := range e.Services {
+			switch {
+			case versions[service.Name] != "":
+			case e.isCompleted() && service.To != "":
+				versions[service.Name] = service.To
+			case e.IsTakenBack() && service.From != "":
+				versions[service.Name] = service.From
+			}
+		}
+	}
+	return versions
+}
+
 // successor is a completed release that has given a service another version than an earlier release.
 type successor struct {
 	record.Summary

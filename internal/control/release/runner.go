@@ -71,7 +71,7 @@ func (r *Runner) client() recordstore.Client {
 
 func (r *Runner) reader() observe.Reader {
 	outages, _ := r.controller.(observe.OutageReporter)
-	return observe.Reader{Client: r.client(), Outages: outages}
+	return observe.Reader{Client: r.client(), Outages: outages, ReleasedElsewhere: r.readReleasedElsewhere}
 }
 
 func (r *Runner) newNotifier(c recordstore.Client) *announce.Notifier {

@@ -22,6 +22,8 @@ type Reader struct {
 	recordstore.Client
 
 	Outages OutageReporter // nil without a controller that knows them
+	// ReleasedElsewhere returns the versions that other channels have left since the last release of a channel. It may be nil.
+	ReleasedElsewhere func(ctx context.Context, channel string) map[string]string
 }
 
 // OutageReporter is an optional interface of a controller. Process reports cannot tell a service that

@@ -130,5 +130,8 @@ func (r Reader) lastKnownVersions(ctx context.Context, channel string, last *rec
 			}
 		}
 	}
+	if r.ReleasedElsewhere != nil {
+		maps.Copy(known, r.ReleasedElsewhere(ctx, channel))
+	}
 	return known, err
 }
