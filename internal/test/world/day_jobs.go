@@ -35,6 +35,7 @@ type dayJob struct {
 	isFailing    bool // its version of its first service
 	hasHadRemedy bool
 	attendedAt   time.Time // when a command or a person last looked after its release
+	failsSince   time.Time // zero if it has failed from the start
 	lastFailure  time.Time
 
 	// The judge keeps the other fields.
@@ -47,6 +48,8 @@ type dayJob struct {
 	mayStand    bool              // another release has replaced it after the acceptance of its code
 	isConvicted bool              // a gate has aborted it
 }
+
+func (job *dayJob) isRevert() bool { return job.versions[job.Services[0]] != job.name }
 
 // The kinds of a [step].
 const (
@@ -127,6 +130,11 @@ func (o *office) runJob(job *dayJob) {
 // interrupt reports whether the job runs its next step.
 func (o *office) interrupt(s *step, kind string) bool {
 	o.world.logf("EVENT %s: %v", kind, s)
+	withLock(&o.mu, func() {
+		if s.mayGoFirst && (kind == twistKill || kind == twistCut) {
+			o.silenced[s.job.channel] = time.Now()
+		}
+	})
 	switch kind {
 	case twistKill:
 		s.kill()
@@ -222,7 +230,7 @@ func (o *office) onChange(rec *record.Record, c record.Change, wasUnfinished boo
 
 func (o *office) beginFault(job *dayJob) {
 	o.world.logf("EVENT %s %s begins to fail", job.Services[0], job.name)
-	withLock(&o.mu, func() { job.isFailing = true })
+	withLock(&o.mu, func() { job.isFailing, job.failsSince = true, time.Now() })
 	for _, h := range o.world.fleet.find(job.Services[0] + "-") {
 		if p := h.process.Load(); o.isDown(h.service, p.version) {
 			p.crash()
@@ -230,18 +238,24 @@ func (o *office) beginFault(job *dayJob) {
 	}
 }
 
-// isDown reports whether a version of a service cannot run. o may be nil. The caller must not hold the lock.
+// isDown is [office.cannotRun] for the supervisor of a host. o may be nil. The caller must not hold the lock.
 func (o *office) isDown(service, version string) (is bool) {
 	if o != nil {
 		withLock(&o.mu, func() {
-			if o.fails(service, version) {
-				job := o.jobNamed(version)
-				_, is = job.twist(twistDown)
-				job.lastFailure = time.Now()
+			if is = o.cannotRun(service, version); is {
+				o.jobNamed(version).lastFailure = time.Now()
 			}
 		})
 	}
 	return is
+}
+
+func (o *office) cannotRun(service, version string) bool {
+	if !o.fails(service, version) {
+		return false
+	}
+	_, isDown := o.jobNamed(version).twist(twistDown)
+	return isDown
 }
 
 func haveCommonName(a, b []string) bool {

@@ -60,6 +60,7 @@ type office struct {
 	records  map[string]*record.Record // the present one of each channel
 	inForce  map[string]string         // for each service, the last version that both colours have had
 	mending  map[string]bool           // services whose team deals with an outage
+	silenced map[string]time.Time      // when each channel last had a job killed or cut off that may go first
 	stopSeen time.Time                 // when a release was last stopped or without a runner
 }
 
@@ -78,7 +79,7 @@ func RunDay(t *testing.T, command Command, d Day, seed uint64) (result DayResult
 	w := &world{Story: d.story(), runCommand: command}
 	w.office = &office{
 		Day: d, world: w, records: map[string]*record.Record{}, inForce: map[string]string{},
-		mending: map[string]bool{},
+		mending: map[string]bool{}, silenced: map[string]time.Time{},
 	}
 	w.Code = w.office.effectOf
 	runInBubble(t, w, seed, func(*testing.T, *world) { result = w.office.run() })

@@ -73,7 +73,9 @@ func (o *office) checkBeginning(s *step, replaces bool) {
 			other.mayStand, other.last = other.last.HasPassedVerification(), nil
 		}
 	}
-	if !job.stands { // the repetition of a job that was taken back counts as a new commit
+	if undone := o.newestJobs(job.Services[0]); job.isRevert() && len(undone) > 0 { // the jobs that it has passed are still newer
+		job.cameAt = undone[0].cameAt.Add(1)
+	} else if !job.stands { // the repetition of a job that was taken back counts as a new commit
 		job.cameAt = s.startedAt
 	}
 	job.beganAt, job.replaced = time.Now(), maps.Clone(o.inForce)
@@ -125,11 +127,20 @@ func (o *office) mayRefuse(s *step, exitCode int) bool {
 	})
 	switch exitCode {
 	case exitRefused:
-		return job.isConvicted || job.stands && hasSuccessor || o.isInForce(job)
+		return job.isConvicted || job.stands && hasSuccessor || o.isInForce(job) || o.isAbortBlocked(job.channel)
 	case exitOvertaken:
 		return hasSuccessor
 	}
 	return false
+}
+
+// isAbortBlocked reports whether the release of a channel cannot be aborted, and so not replaced, because the old code of
+// one of its services is down.
+func (o *office) isAbortBlocked(channel string) bool {
+	rec := o.records[channel]
+	return rec != nil && rec.State.Status == record.Aborting && slices.ContainsFunc(o.channels()[channel], func(service string) bool {
+		return o.cannotRun(service, o.inForce[service])
+	})
 }
 
 // isInForce reports whether all versions of a job are in force.
@@ -145,14 +156,18 @@ func (o *office) isInstalled(job *dayJob) bool {
 	})
 }
 
+// newestJobs returns the jobs of a service that stand or may stand, the newest first.
+func (o *office) newestJobs(service string) []*dayJob {
+	jobs := slices.DeleteFunc(slices.Clone(o.jobs), func(job *dayJob) bool { return job.versions[service] == "" || !job.stands && !job.mayStand })
+	slices.SortStableFunc(jobs, func(a, b *dayJob) int { return b.cameAt.Compare(a.cameAt) })
+	return jobs
+}
+
 // newestVersions returns the version of the newest job that stands for a service, after those of newer jobs that may stand.
 func (o *office) newestVersions(service string) (versions []string) {
-	newestFirst := slices.SortedStableFunc(slices.Values(o.jobs), func(a, b *dayJob) int { return b.cameAt.Compare(a.cameAt) })
-	for _, job := range newestFirst {
-		if version := job.versions[service]; version != "" && job.stands {
-			return append(versions, version)
-		} else if version != "" && job.mayStand {
-			versions = append(versions, version)
+	for _, job := range o.newestJobs(service) {
+		if versions = append(versions, job.versions[service]); job.stands {
+			return versions
 		}
 	}
 	return append(versions, oldVersion)

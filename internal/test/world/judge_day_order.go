@@ -21,6 +21,8 @@ const (
 	startTime = 20 * time.Second
 	// silenceTime is how long a killed job may keep its place.
 	silenceTime = time.Minute
+	// countingTime is how long a service must fail until its reports show that.
+	countingTime = time.Minute
 	// failureMemory is how long the reports of a service may show its failures.
 	failureMemory = 5 * time.Minute
 )
@@ -38,12 +40,23 @@ func (o *office) onStart(s *step) {
 	}
 	for _, service := range job.Services {
 		present := o.jobNamed(o.inForce[service])
-		// Only a team's remedy has no push of its own. During a release of the service, a revert may have become outdated.
-		isRemedy := slices.Index(o.jobs, job) >= len(o.Pushes)
-		s.mustGoFirst = s.mustGoFirst || isRemedy && o.fails(service, o.inForce[service]) && !o.isBeingReleased(service)
-		mayRevert := present != nil && present.replaced[service] == job.versions[service]
-		s.mayGoFirst = s.mayGoFirst || isRemedy || mayRevert || o.hasFailedLately(service)
+		reverts := present != nil && present.replaced[service] == job.versions[service]
+		s.mayGoFirst = s.mayGoFirst || reverts || o.hasFailedLately(service)
+		// During a release of the service, a revert may become outdated.
+		s.mustGoFirst = s.mustGoFirst || job.isRevert() && reverts && !o.isBeingReleased(service) || o.showsOutage(service)
 	}
+	s.mayGoFirst = s.mayGoFirst || job.isRevert()
+}
+
+// showsOutage reports whether the reports show that a service fails. Processes count failures only while a release holds them.
+func (o *office) showsOutage(service string) bool {
+	version := o.inForce[service]
+	if !o.fails(service, version) || time.Since(o.jobNamed(version).failsSince) < countingTime || o.isBeingReleased(service) {
+		return false
+	}
+	return o.cannotRun(service, version) || slices.ContainsFunc(o.unfinished(), func(rec *record.Record) bool {
+		return slices.Contains(o.channels()[rec.Channel], service) && time.Since(rec.Began) > countingTime
+	})
 }
 
 // hasFailedLately reports whether calls of a service have failed, by its own fault or by that of its callee.
@@ -67,12 +80,13 @@ func overlap(a, b string) bool { return a == b || a == jointChannel || b == join
 // checkOrder judges a step that begins a release in a free channel.
 func (o *office) checkOrder(s *step) {
 	for _, other := range o.waitingSteps() {
-		if other == s || s.mayGoFirst || !overlap(s.job.channel, other.job.channel) {
+		keepsOrder := other.mustGoFirst && other.job.channel == s.job.channel // among those that go first
+		if other == s || s.mayGoFirst && !keepsOrder || !overlap(s.job.channel, other.job.channel) {
 			continue
 		}
 		hasLetPass := time.Since(o.stopSeen) < startTime && !haveCommonName(s.job.Services, other.job.Services)
 		switch {
-		case hasLetPass:
+		case hasLetPass, s.mayGoFirst && other.kind != stepRollback && s.startedAt.Sub(other.startedAt) < arrivalTime:
 		case other.mustGoFirst && time.Since(other.startedAt) > arrivalTime:
 			o.world.judge.breaks(urgentFirst, "%v begins while %v has waited for %v", s, other, time.Since(other.startedAt))
 		case s.startedAt.Sub(other.startedAt) >= arrivalTime:
@@ -101,12 +115,17 @@ func (o *office) checkWaits() {
 		switch idle := time.Since(s.excusedAt); {
 		case slices.ContainsFunc(releases, isInWay), slices.ContainsFunc(waiting, isAhead):
 			s.excusedAt = time.Now()
-		case s.mustGoFirst && idle > startTime:
+		case s.mustGoFirst && idle > startTime && !o.mayBeBehindSilentJob(s):
 			o.world.judge.breaks(urgentFirst, "no release has been in the way of %v for %v", s, idle)
 		case idle > startTime+silenceTime:
 			o.world.judge.breaks(prompt, "nothing has been in the way of %v for %v", s, idle)
 		}
 	}
+}
+
+// mayBeBehindSilentJob reports whether a job of the same channel that may go first has lately lost Nacos or its life.
+func (o *office) mayBeBehindSilentJob(s *step) bool {
+	return s.kind == stepApply && time.Since(o.silenced[s.job.channel]) < startTime+silenceTime
 }
 
 // holdsUp reports whether a waiting step may hold up one that is behind it.
