@@ -17,19 +17,19 @@ var dayFlag = flag.String("day", "", "run this day with each seed, instead of ra
 // namedDays has the exit codes of each job, and the versions in the evening. Reverts and fixes follow the pushes.
 var namedDays = []struct{ name, day, exitCodes, versions string }{
 	{
-		"teams begin at the same instant", "teams=5 a1@0s b1@0s c1@0s d1@0s,bad e1@0s",
-		"v2:0 v3:0 v4:0 v5:10 v6:0", "a1=v2 b1=v3 c1=v4 d1=v1 e1=v6",
+		"teams begin at the same instant", "a1@0s b1@0s,bad c1@0s",
+		"v2:0 v3:10 v4:0", "a1=v2 b1=v1 c1=v4",
 	},
 	{
 		"a joint release keeps its place", "a1@0s a1+b1@10s b1@20s,kill/30s c1@30s a1@40s",
 		"v2:0 v3:0 v4:137 v5:0 v6:0", "a1=v6 b1=v3 c1=v5",
 	},
 	{
-		"other teams meet a cancelled job and a pause", "shared=true c1@0s,shutdown/130s b1@135s,pause/120s a1@140s",
+		"other teams meet a cancelled job and a pause", "shared=true c1@0s,shutdown/130s b1@135s,pause/1m a1@140s",
 		"v2:1,0 v3:0 v4:0", "a1=v4 b1=v3 c1=v1",
 	},
 	{
-		"an earlier release is rolled back first", "shared=true a1@0s,rollback/2m b1@10s c1@20s b1@30s",
+		"an earlier release is rolled back first", "shared=true a1@0s,rollback-service/150s b1@4m c1@8m b1@9m",
 		"v2:0,0 v3:0 v4:0 v5:0", "a1=v1 b1=v5 c1=v4",
 	},
 	{

@@ -80,6 +80,33 @@ var mutants = []mutant{
 		args: []string{"-test.run=TestRandomStories", "-n=2", "-shrink=false", "-story=processes=1 unattended=true bad:stock-fails@deploy-green"},
 		want: []string{"timeline is untrue"},
 	},
+	{
+		name:       "a job replaces any stopped release",
+		insertions: []insertion{{"internal/control/release/job.go", "checkMayTakeOver", "return nil"}},
+		args:       []string{"-test.run=TestNamedDays/^other_teams_meet"},
+		want:       []string{"a command changed a service that it has not named", "a job ended a pause"},
+	},
+	{
+		name:       "no job goes first",
+		insertions: []insertion{{"internal/control/release/job.go", "Urgency", `return ""`}},
+		args:       []string{"-test.run=TestNamedDays/^a_revert_and_a_fix"},
+		want:       []string{"a way back waited behind a job that had not begun"},
+	},
+	{
+		name:       "a repeated job deploys again",
+		insertions: []insertion{{"internal/control/release/job.go", "refuseOlderJob", "return nil"}},
+		args:       []string{"-test.run=TestNamedDays/^old_jobs"},
+		want:       []string{"a service is not on its newest version"},
+	},
+	{
+		name: "a repeated job exits 0 at once",
+		insertions: []insertion{
+			{"internal/control/release/job.go", "BeginsAgain", "return false"},
+			{"internal/control/release/repeat.go", "CheckRepeat", "return nil, nil"},
+		},
+		args: []string{"-test.run=TestNamedDays/^old_jobs"},
+		want: []string{"a command exited 0 without its result"},
+	},
 }
 
 func TestJudgeCatchesMutants(t *testing.T) {
