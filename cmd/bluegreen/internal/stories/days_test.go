@@ -1,7 +1,6 @@
 package stories
 
 import (
-	"cmp"
 	"flag"
 	"fmt"
 	"maps"
@@ -68,9 +67,12 @@ func TestNamedDays(t *testing.T) {
 	}
 }
 
-// TestRandomDays also runs one day without the flag -n.
+// TestRandomDays has one day for twenty stories, because each has many releases.
 func TestRandomDays(t *testing.T) {
-	for seed := *seedFlag; seed < *seedFlag+cmp.Or(*countFlag/20, 1); seed++ {
+	if *countFlag == 0 && *dayFlag == "" {
+		t.Skip("run make world")
+	}
+	for seed := *seedFlag; seed < *seedFlag+max(*countFlag/20, 1); seed++ {
 		d := world.DrawDay(seed)
 		if *dayFlag != "" {
 			d = parseDay(t, *dayFlag)
