@@ -132,13 +132,11 @@ func (d Day) validate() error {
 func (d Day) String() string {
 	words := changedSettings(d.settings(), new(defaultDay()).settings())
 	for _, p := range d.Pushes {
-		word := strings.Join(p.Services, "+") + "@" + p.At.String()
+		parts := []string{strings.Join(p.Services, "+") + "@" + p.At.String()}
 		for _, t := range p.Twists {
-			if word += "," + t.Kind; t.Delay != 0 {
-				word += "/" + t.Delay.String()
-			}
+			parts = append(parts, strings.TrimSuffix(t.Kind+"/"+t.Delay.String(), "/0s"))
 		}
-		words = append(words, word)
+		words = append(words, strings.Join(parts, ","))
 	}
 	return strings.Join(words, " ")
 }

@@ -198,8 +198,8 @@ func (o *office) awaitStep(s *step) int {
 	return exitCode
 }
 
-func (o *office) runStep(job *dayJob, kind string, args ...string) int {
-	return o.awaitStep(o.startStep(job, kind, args...))
+func (o *office) runStep(job *dayJob, kind string, args ...string) {
+	o.awaitStep(o.startStep(job, kind, args...))
 }
 
 // onChange follows a change of a release. wasUnfinished describes the release of the channel before it.

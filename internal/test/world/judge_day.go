@@ -120,7 +120,7 @@ func (o *office) checkExit(s *step, exitCode int) {
 func (o *office) mayRefuse(s *step, exitCode int) bool {
 	job := s.job
 	if s.kind == stepRollback {
-		return exitCode == exitRefused && !(job.stands && o.isInForce(job))
+		return exitCode == exitRefused && (!job.stands || !o.isInForce(job))
 	}
 	hasSuccessor := slices.ContainsFunc(o.jobs, func(other *dayJob) bool {
 		return (other.stands || other.mayStand) && other.cameAt.After(job.cameAt) && haveCommonName(other.Services, job.Services)
