@@ -133,3 +133,28 @@ func TestRevertLetsAWaitingRollbackOfItsChannelGoFirst(t *testing.T) {
 		})
 	}
 }
+
+func TestFixOfAnOperatorGoesFirst(t *testing.T) {
+	withTeams(t, func(_ *testing.T, w *teams) {
+		w.start("ann", "apply orders.yaml --set order=v2")
+		joint := w.start("bob", "apply checkout.yaml --set order=v3"+pipelineFlags)
+		w.ship("cem", "payments.yaml --replace --set payment=v2")
+		w.end(joint, exit.OK)
+		w.wantVersions("order v3, payment v2")
+	})
+}
+
+func TestWaitingRollbackOutlastsAnOutageOfNacos(t *testing.T) {
+	withTeams(t, func(_ *testing.T, w *teams) {
+		w.ship("ann", "checkout.yaml --set order=v2")
+		w.awaitOutput(w.start("cem", "apply checkout.yaml --set payment=v2"), "blue has 50%")
+		w.mustRun("pause checkout")
+		rollback := w.start("ann", "rollback checkout order-v2 --wait 1h")
+		w.backend.SetError(errors.New("connection refused"))
+		w.pass(5 * time.Minute)
+		w.backend.SetError(nil)
+		w.mustRun("resume checkout")
+		w.end(rollback, exit.OK)
+		w.wantVersions("order v1, payment v2")
+	})
+}

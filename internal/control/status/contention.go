@@ -108,5 +108,6 @@ func ReadWaiting(ctx context.Context, s *store.Store, channel string) []queue.Jo
 	}
 	members, own := queue.Members{}, queue.Job{Channel: channel}
 	members.Add(ctx, s, append([]queue.Job{own}, jobs...)...)
-	return slices.DeleteFunc(jobs, func(j queue.Job) bool { return !members.Overlap(&j, &own) })
+	overlaps := members.Overlaps(&own)
+	return slices.DeleteFunc(jobs, func(j queue.Job) bool { return !overlaps(&j) })
 }

@@ -69,17 +69,26 @@ func (m Members) changedBy(j *Job) []string {
 	return m[j.Channel]
 }
 
-// Overlap reports whether the releases of two jobs cannot run at the same time.
-func (m Members) Overlap(a, b *Job) bool {
-	return a.Channel == b.Channel || shareAny(slices.Concat(m[a.Channel], a.Changes), slices.Concat(m[b.Channel], b.Changes))
+// Overlaps returns a function that reports whether the release of another job cannot run together with that of this one.
+func (m Members) Overlaps(j *Job) func(other *Job) bool {
+	held := serviceSet{}
+	held.add(m[j.Channel])
+	held.add(j.Changes)
+	return func(other *Job) bool {
+		return other.Channel == j.Channel || held.hasAny(m[other.Channel]) || held.hasAny(other.Changes)
+	}
 }
 
-func shareAny(a, b []string) bool {
-	isInA := make(map[string]bool, len(a))
-	for _, s := range a {
-		isInA[s] = true
+type serviceSet map[string]bool
+
+func (s serviceSet) add(services []string) {
+	for _, service := range services {
+		s[service] = true
 	}
-	return slices.ContainsFunc(b, func(s string) bool { return isInA[s] })
+}
+
+func (s serviceSet) hasAny(services []string) bool {
+	return slices.ContainsFunc(services, func(service string) bool { return s[service] })
 }
 
 // inOrder returns the jobs in the order in which they begin.
@@ -98,31 +107,28 @@ func inOrder(jobs []Job) []Job {
 	})
 }
 
-// ahead returns the jobs that must begin before the one with the ID, in their order.
+// ahead returns those of the other jobs that must begin before a job, in their order.
 //
 // A job waits behind those that share its channel or a service. If such a job waits for an operator, directly or behind
 // another job, it holds up only the jobs that change one of its services. Otherwise one paused release would stop all teams.
-func ahead(jobs []Job, id string, members Members) []Job {
-	jobs = inOrder(jobs)
-	isBehindStalled := make([]bool, len(jobs))
-	for i := range jobs {
-		j := &jobs[i]
-		var blockers []Job
-		for k := range i {
-			earlier := &jobs[k]
-			if j.Passes(earlier) {
-				continue
-			}
-			// In one channel, both jobs wait for the same release. So the earlier one delays nothing, and keeps its turn.
-			yields := isBehindStalled[k] || earlier.IsStalled && earlier.Channel != j.Channel
-			if shareAny(members.changedBy(earlier), members.changedBy(j)) || !yields && members.Overlap(earlier, j) {
-				blockers = append(blockers, *earlier)
-				isBehindStalled[i] = isBehindStalled[i] || yields && !j.IsStalled
-			}
+func ahead(others []Job, own Job, members Members) (blockers []Job) {
+	changed, stalled, overlaps := serviceSet{}, serviceSet{}, members.Overlaps(&own)
+	changed.add(members.changedBy(&own))
+	for _, earlier := range inOrder(append(slices.Clip(others), own)) {
+		if earlier.ID == own.ID {
+			break
 		}
-		if j.ID == id {
-			return blockers
+		changes := members.changedBy(&earlier)
+		yields := !earlier.goesFirst() && stalled.hasAny(changes)
+		if yields || earlier.IsStalled {
+			stalled.add(changes)
+		}
+		if earlier.IsStalled {
+			yields = earlier.Channel != own.Channel // in one channel, both wait for the same release, so it keeps its turn
+		}
+		if !own.Passes(&earlier) && (changed.hasAny(changes) || !yields && overlaps(&earlier)) {
+			blockers = append(blockers, earlier)
 		}
 	}
-	return nil
+	return blockers
 }

@@ -26,6 +26,11 @@ func parseJobs(text string) (jobs []Job) {
 	return jobs
 }
 
+// aheadIn is [ahead] for a list that has the job itself.
+func aheadIn(jobs []Job, own Job) []Job {
+	return ahead(slices.DeleteFunc(slices.Clone(jobs), func(j Job) bool { return j.ID == own.ID }), own, shop)
+}
+
 func idsOf(jobs []Job) string {
 	var ids []string
 	for _, j := range jobs {
@@ -52,7 +57,7 @@ func TestJobsAheadOfTheLastOne(t *testing.T) {
 	} {
 		jobs := parseJobs(queue)
 		jobs[len(jobs)-1].ID = "last"
-		if got := idsOf(ahead(jobs, "last", shop)); got != want {
+		if got := idsOf(aheadIn(jobs, jobs[len(jobs)-1])); got != want {
 			t.Errorf("%s: got %q, want %q", queue, got, want)
 		}
 	}
@@ -78,8 +83,8 @@ func TestEachServiceKeepsTheOrderOfItsJobs(t *testing.T) {
 			for i := range jobs {
 				jobs[i].IsStalled = r.IntN(3) == 0
 			}
-			free := slices.DeleteFunc(slices.Clone(jobs), func(j Job) bool { return len(ahead(jobs, j.ID, shop)) > 0 })
-			if len(free) == 0 || slices.ContainsFunc(jobs, func(j Job) bool { return j.goesFirst() && len(ahead(jobs, j.ID, shop)) > 0 }) {
+			free := slices.DeleteFunc(slices.Clone(jobs), func(j Job) bool { return len(aheadIn(jobs, j)) > 0 })
+			if len(free) == 0 || slices.ContainsFunc(jobs, func(j Job) bool { return j.goesFirst() && len(aheadIn(jobs, j)) > 0 }) {
 				t.Fatalf("seed %d: all jobs wait, or a rollback does: %+v", seed, jobs)
 			}
 			next := free[r.IntN(len(free))]

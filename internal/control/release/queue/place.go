@@ -166,9 +166,9 @@ func (p *Place) Check(ctx context.Context) (turn Turn, err error) {
 		}
 	}
 	if len(living) > 0 {
-		living = append(living, p.job)
+		p.members.Add(ctx, p.store, p.job)
 		p.members.Add(ctx, p.store, living...)
-		turn.Ahead = ahead(living, p.job.ID, p.members)
+		turn.Ahead = ahead(living, p.job, p.members)
 	}
 	turn.IsCertain = slices.ContainsFunc(turn.Ahead, func(j Job) bool { return p.watched[j.ID].hasBeaten })
 	turn.Overtaken = slices.DeleteFunc(d.Begun, func(b Begun) bool { return b.Number <= p.job.Number })

@@ -10,6 +10,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/release/queue"
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/control/status"
+	"github.com/bluegreen-go/bluegreen/internal/control/store/documents"
 	"github.com/bluegreen-go/bluegreen/internal/message"
 )
 
@@ -65,7 +66,8 @@ func (r *rollback) undoCompleted(ctx context.Context, rec *record.Record) error 
 			r.client.Out.Logf("%v\n", err)
 			return nil
 		}
-		if !isInUse(err) || r.hasBegun {
+		isInOutage := errors.Is(err, documents.ErrUnavailable) && time.Now().Before(r.waiting.deadline)
+		if !isInUse(err) && !isInOutage || r.hasBegun {
 			return err
 		}
 		if err := r.awaitHolders(ctx, rec, err); err != nil {

@@ -1,6 +1,7 @@
 package releases
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -138,6 +139,9 @@ func (t *turn) classify(ctx context.Context, holders []status.Holder) {
 		}
 	}
 	t.kind, t.isClassified = t.releases.Urgency(ctx, t.stage.Plan, active), true
+	if t.flags.shouldReplace && !t.flags.waits() { // the line of an operator in an outage, whose failures may not be counted
+		t.kind = cmp.Or(t.kind, queue.Fix)
+	}
 }
 
 // ownRelease returns the unfinished release of the job's channel, or nil.
