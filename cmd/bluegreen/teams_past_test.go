@@ -76,7 +76,9 @@ func TestEarlierReleaseIsRolledBackAlone(t *testing.T) {
 		}
 		w.wantDeployed("order v1")
 		w.wantVersions("order v1, payment v2")
-		w.expectExit("releases checkout", exit.OK, "rolled back by dan at 2000-01-01 ")
+		if list := w.mustRun("releases checkout"); strings.Count(list, "order-v2") != 1 || !strings.Contains(list, "rolled back by dan at 2000-01-01 ") {
+			t.Errorf("want the release once, with the operator and the time of its rollback:\n%s", list)
+		}
 		w.expectExit("plan orders.yaml --set order=v2", exit.OK, "order v2 was rolled back in release order-v2 of channel checkout, by dan")
 
 		w.expect("cem", "rollback --service payment", exit.OK, "payment-v2 is rolled back")
