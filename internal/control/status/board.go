@@ -44,8 +44,8 @@ type Board struct {
 	// Harm and Users are those of Timeline.
 	Harm  string         `json:"harm,omitempty"`
 	Users timeline.Users `json:"users,omitzero"`
-	// Contention is zero unless the display has added the result of [ReadContention].
-	Contention Contention `json:"contention,omitzero"`
+	// Contention is nil unless the display has added the result of [ReadContention].
+	Contention *Contention `json:"contention,omitempty"`
 	// Timeline is the account of Release. It is nil without one, and during a release by hand.
 	Timeline *timeline.Timeline `json:"-"`
 }

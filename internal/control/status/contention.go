@@ -93,11 +93,16 @@ func AddForecasts(ctx context.Context, s *store.Store, holders []Holder) {
 	}
 }
 
-// ReadContention returns the releases of other channels that hold the services of a channel, and [ReadWaiting].
-func ReadContention(ctx context.Context, s *store.Store, channel string) Contention {
+// ReadContention returns the releases of other channels that hold the services of a channel, and [ReadWaiting]. It
+// returns nil if there are neither.
+func ReadContention(ctx context.Context, s *store.Store, channel string) *Contention {
 	holders := slices.DeleteFunc(ReadHolders(ctx, s, channel), func(h Holder) bool { return h.Channel == channel })
 	AddForecasts(ctx, s, holders)
-	return Contention{holders, ReadWaiting(ctx, s, channel)}
+	waiting := ReadWaiting(ctx, s, channel)
+	if len(holders)+len(waiting) == 0 {
+		return nil
+	}
+	return &Contention{holders, waiting}
 }
 
 // ReadWaiting returns the jobs that wait for a channel or its services, in their order. It leaves out what it cannot read.

@@ -13,8 +13,11 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// WriteContention writes the releases that are in the way, and the jobs that wait.
-func WriteContention(out io.Writer, c status.Contention) {
+// WriteContention writes the releases that are in the way, and the jobs that wait. c may be nil.
+func WriteContention(out io.Writer, c *status.Contention) {
+	if c == nil {
+		return
+	}
 	for i := range c.Holders {
 		WriteFact(out, "in the way", describeHolder(&c.Holders[i]))
 	}

@@ -103,17 +103,17 @@ func printRelease(out *printer.Printer, b *status.Board, isVerbose bool) error {
 	if out.IsStructured() {
 		return cmp.Or(out.Encode(struct {
 			*record.Record
-			Unattended message.Message   `json:"unattended,omitzero"`
-			Health     *verdict.Health   `json:"health,omitempty"`
-			JudgedBy   timeline.Source   `json:"judgedBy,omitempty"`
-			JudgedAt   time.Time         `json:"judgedAt,omitzero"`
-			Users      timeline.Users    `json:"users,omitzero"`
-			Harm       string            `json:"harm,omitempty"`
-			Faults     []fleet.Blocker   `json:"faults,omitempty"`
-			Possible   []record.Input    `json:"possible,omitempty"`
-			Services   timeline.Services `json:"services,omitzero"`
-			Blockers   []string          `json:"blockers,omitempty"`
-			Contention status.Contention `json:"contention,omitzero"`
+			Unattended message.Message    `json:"unattended,omitzero"`
+			Health     *verdict.Health    `json:"health,omitempty"`
+			JudgedBy   timeline.Source    `json:"judgedBy,omitempty"`
+			JudgedAt   time.Time          `json:"judgedAt,omitzero"`
+			Users      timeline.Users     `json:"users,omitzero"`
+			Harm       string             `json:"harm,omitempty"`
+			Faults     []fleet.Blocker    `json:"faults,omitempty"`
+			Possible   []record.Input     `json:"possible,omitempty"`
+			Services   timeline.Services  `json:"services,omitzero"`
+			Blockers   []string           `json:"blockers,omitempty"`
+			Contention *status.Contention `json:"contention,omitempty"`
 		}{b.Release.ForDisplay(), b.Unattended, b.Health, b.JudgedBy, b.JudgedAt, b.Timeline.Users, b.Harm, faults, b.Legal(), b.Timeline.Services, b.Timeline.Blocked.Lines(), b.Contention}), result)
 	}
 	printer.WriteSummary(out.Stdout, b, isVerbose)

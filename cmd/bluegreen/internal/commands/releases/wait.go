@@ -100,7 +100,7 @@ func (w *waiting) explainInterruption(ctx context.Context, err error) error {
 func (w *waiting) explain(ctx context.Context, o *obstacle) error {
 	var lines strings.Builder
 	status.AddForecasts(ctx, w.store, o.Holders)
-	printer.WriteContention(&lines, o.Contention)
+	printer.WriteContention(&lines, &o.Contention)
 	printer.WriteFact(&lines, "next", o.next)
 	return fmt.Errorf("%w%s", o.refusal, strings.TrimSuffix("\n"+lines.String(), "\n"))
 }
