@@ -7,7 +7,6 @@ import (
 	"os"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
@@ -51,22 +50,10 @@ type teamJob struct {
 	cancel func()
 	done   chan struct{}
 	code   int
-
-	mu  sync.Mutex
-	out strings.Builder
+	out    lockedBuffer
 }
 
-func (j *teamJob) Write(p []byte) (int, error) {
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	return j.out.Write(p)
-}
-
-func (j *teamJob) output() string {
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	return j.out.String()
-}
+func (j *teamJob) output() string { return j.out.String() }
 
 func (j *teamJob) hasEnded() bool {
 	select {
@@ -85,7 +72,7 @@ func (w *teams) startIn(terminal io.Reader, team, line string) *teamJob {
 	j := &teamJob{line: line, cancel: cancel, done: make(chan struct{})}
 	go func() {
 		defer close(j.done)
-		j.code = cli.Run(ctx, cli.Environment{Out: j, Err: j, Connect: w.connect, Terminal: terminal}, append(strings.Fields(line), "--by", team))
+		j.code = cli.Run(ctx, cli.Environment{Out: &j.out, Err: &j.out, Connect: w.connect, Terminal: terminal}, append(strings.Fields(line), "--by", team))
 	}()
 	w.t.Cleanup(func() { cancel(); <-j.done })
 	w.pass(time.Second)

@@ -1,6 +1,7 @@
 package release
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -169,12 +170,7 @@ func (r *Runner) LastReleaseOf(ctx context.Context, service string) (last, inFor
 	}
 	e := p.find(changes)
 	if e == nil {
-		for _, err := range errs {
-			if err != nil {
-				return nil, nil, err
-			}
-		}
-		return nil, nil, textNoReleaseOfService.NewError(service, record.ErrNoRelease)
+		return nil, nil, cmp.Or(cmp.Or(errs...), textNoReleaseOfService.NewError(service, record.ErrNoRelease))
 	}
 	if completed := p.inForce(service); completed != nil {
 		inForce = &completed.Summary

@@ -108,12 +108,8 @@ func (r *Runner) addLaterReleases(ctx context.Context, rec *record.Record, p *Ro
 	if all.find(isLater) == nil {
 		return
 	}
-	var services []string
-	for _, service := range own.Services {
-		services = append(services, service.Name)
-	}
 	reports, _ := r.store.Agents(ctx) // it returns the readable ones
-	for _, neighbor := range reporting.DirectNeighbors(reports, services) {
+	for _, neighbor := range reporting.DirectNeighbors(reports, rec.ChangedServices()) {
 		if e := all.inForce(neighbor); isLater(e) {
 			p.warn(warnLaterRelease.New(e.Release, e.Channel, e.By, e.Service(neighbor)))
 			p.NeedsConfirmation = !all.isNewestOfChannel(own)

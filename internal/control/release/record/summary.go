@@ -136,8 +136,16 @@ func (r *Record) Summary() Summary {
 	return s
 }
 
+// ChangedServices returns the services whose code or configuration the release changes, sorted.
+func (r *Record) ChangedServices() []string {
+	return selectServices(r.KnownServices(), r.ChangesService)
+}
+
+// HasLeftCompletion reports whether a rollback has begun after the release was completed.
+func (r *Record) HasLeftCompletion() bool { return r.State.Status != Completed && r.wasCompleted() }
+
 func (r *Record) releasedServices() (all []ReleasedService) {
-	for _, name := range selectServices(r.KnownServices(), r.ChangesService) {
+	for _, name := range r.ChangedServices() {
 		c := r.ChangeOf(name)
 		all = append(all, ReleasedService{name, c.From, c.To, c.IsNew, c.IsRemoved})
 	}

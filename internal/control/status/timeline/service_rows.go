@@ -50,7 +50,7 @@ func (a *account) services(health *verdict.Health, users Users) (table Services)
 	hasNoVerdict := health == nil && rec.LastVerdict().IsZero()
 	isInDoubt := users.Suffer() || hasNoVerdict || rec.State.IsRollback()
 	table.IsGoingBack = !rec.State.IsAbandoned && (rec.State.IsRollback() || rec.State.ReturnsFirstColor())
-	if !rec.Summary().Completed.IsZero() { // later releases may have changed the other services, and its rollback does not
+	if rec.HasLeftCompletion() { // later releases may have changed the other services, and its rollback does not
 		rec.Facts.Patched = nil
 	}
 	for _, name := range rec.KnownServices() {

@@ -4,13 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/control/release"
 	"github.com/bluegreen-go/bluegreen/internal/control/release/queue"
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/control/status"
-	"github.com/bluegreen-go/bluegreen/internal/control/store/documents"
 	"github.com/bluegreen-go/bluegreen/internal/message"
 )
 
@@ -57,7 +55,7 @@ func (r *rollback) undoCompleted(ctx context.Context, rec *record.Record) error 
 	r.release = rec.Release() // other releases may end during a wait
 	r.releases = r.releases.Reopening(rec)
 	if r.waiting == nil {
-		r.waiting = &waiting{client: r.client, store: r.store, deadline: time.Now().Add(r.otherReleaseTimeout)}
+		r.waiting = newWaiting(r.client, r.store, r.otherReleaseTimeout)
 	}
 	defer r.leaveQueue(ctx)
 	for {
@@ -66,8 +64,7 @@ func (r *rollback) undoCompleted(ctx context.Context, rec *record.Record) error 
 			r.client.Out.Logf("%v\n", err)
 			return nil
 		}
-		isInOutage := errors.Is(err, documents.ErrUnavailable) && time.Now().Before(r.waiting.deadline)
-		if !isInUse(err) && !isInOutage || r.hasBegun {
+		if !isInUse(err) && !r.waiting.outlasts(err) || r.hasBegun {
 			return err
 		}
 		if err := r.awaitHolders(ctx, rec, err); err != nil {
@@ -91,7 +88,7 @@ func (r *rollback) awaitHolders(ctx context.Context, rec *record.Record, refusal
 			o.next += "; with --wait 1h, this command waits for that end, and goes before all waiting jobs"
 		}
 		if r.place == nil && !r.isDryRun && (r.otherReleaseTimeout > 0 || o.isBrief) {
-			r.place = enterQueue(ctx, r.client, r.store, queue.Job{Channel: r.channel, Release: r.release, Changes: changedServices(rec), Kind: queue.Rollback})
+			r.place = enterQueue(ctx, r.client, r.store, queue.Job{Channel: r.channel, Release: r.release, Changes: rec.ChangedServices(), Kind: queue.Rollback})
 		}
 		if r.place != nil {
 			r.place.Update(ctx, queue.Rollback, findStalled(o.Holders) != nil)
@@ -110,13 +107,6 @@ func (r *rollback) leaveQueue(ctx context.Context) {
 		r.place.Leave(ctx, false)
 		r.place = nil
 	}
-}
-
-func changedServices(rec *record.Record) (names []string) {
-	for _, service := range rec.Summary().Services {
-		names = append(names, service.Name)
-	}
-	return names
 }
 
 // confirm asks an operator in a terminal whether a rollback may begin although later releases may need its code.

@@ -6,13 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/control/release"
 	"github.com/bluegreen-go/bluegreen/internal/control/release/queue"
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/control/status"
-	"github.com/bluegreen-go/bluegreen/internal/control/store/documents"
 	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -22,7 +20,7 @@ type turn struct {
 	*beginning
 
 	line         func(flags ...string) string
-	deadline     time.Time
+	waiting      *waiting
 	place        *queue.Place // nil in a dry run, and if the queue cannot be written
 	kind         queue.Kind
 	isClassified bool
@@ -38,19 +36,19 @@ func (b *beginning) beginInTurn(ctx context.Context, findStored func(context.Con
 	if err := b.checkMayStart(); err != nil {
 		return nil, err
 	}
-	t := &turn{beginning: b, line: line, deadline: time.Now().Add(b.flags.otherReleaseTimeout)}
+	w := newWaiting(b.client, b.store, b.flags.otherReleaseTimeout)
+	t := &turn{beginning: b, line: line, waiting: w}
 	t.place = enterQueue(ctx, b.client, b.store, queue.Job{Channel: b.stage.Channel, Release: b.stage.Release, Changes: release.NamedServices(b.stage.Plan), Replaces: b.flags.shouldReplace})
 	if t.place != nil {
 		defer func() { t.place.Leave(ctx, stored == nil && err == nil && t.kind != queue.Revert) }()
 	}
-	w := &waiting{client: b.client, store: b.store, deadline: t.deadline}
 	for {
 		o, err := t.attempt(ctx)
 		if o != nil && t.mayRepeat(t.ownRelease(o.Holders)) {
 			stored, err = findStored(ctx) // another run of this job may have been faster
 		}
 		switch {
-		case errors.Is(err, documents.ErrUnavailable) && time.Now().Before(t.deadline): // the job keeps its number
+		case w.outlasts(err): // the job keeps its number
 			continue
 		case o == nil, err != nil, stored != nil:
 			return stored, w.explainInterruption(ctx, err)
@@ -85,7 +83,7 @@ func (t *turn) attempt(ctx context.Context) (*obstacle, error) {
 	if len(o.Waiting) > 0 {
 		o.refusal = fmt.Errorf("channel %s: %w", t.stage.Channel, errJobsAhead)
 		// A job may have been killed. That takes a minute to find out, and must not make the next one fail.
-		o.isBrief = !position.IsCertain && !time.Now().Before(t.deadline) && (len(o.Holders) == 0 || isRollingBack(o.Holders))
+		o.isBrief = !position.IsCertain && !t.waiting.hasTimeLeft() && (len(o.Holders) == 0 || isRollingBack(o.Holders))
 	} else if o.refusal = t.beginUnlessClaimed(ctx, position.Overtaken); isInUse(o.refusal) {
 		o.Holders = t.readHolders(ctx)
 		o.isBrief = errors.Is(o.refusal, release.ErrRollingBack) || isRollingBack(o.Holders)
@@ -181,7 +179,7 @@ func (t *turn) takesOver(ctx context.Context, c status.Contention) bool {
 
 // mayReplace reports whether the flags and the services of a waiting job let it replace a stopped release.
 func mayReplace(j queue.Job, rec *record.Record) bool {
-	namesAll := len(record.Without(changedServices(rec), j.Changes)) == 0
+	namesAll := len(record.Without(rec.ChangedServices(), j.Changes)) == 0
 	return j.Replaces && j.Channel == rec.Channel && (namesAll || rec.HasChangedNoCode())
 }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/control/status"
 	"github.com/bluegreen-go/bluegreen/internal/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/control/store/documents"
 	"github.com/bluegreen-go/bluegreen/internal/control/store/transition"
 	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/wait/pause"
@@ -66,6 +67,17 @@ type waiting struct {
 	store    *store.Store
 	deadline time.Time
 	logged   string // the key of the last obstacle in the log
+}
+
+func newWaiting(client *session.Client, s *store.Store, limit time.Duration) *waiting {
+	return &waiting{client: client, store: s, deadline: time.Now().Add(limit)}
+}
+
+func (w *waiting) hasTimeLeft() bool { return time.Now().Before(w.deadline) }
+
+// outlasts reports whether an error is an outage of Nacos, and the command may wait for its end.
+func (w *waiting) outlasts(err error) bool {
+	return errors.Is(err, documents.ErrUnavailable) && w.hasTimeLeft()
 }
 
 // pauseFor logs an obstacle and blocks until the next attempt. It returns the refusal when the time of --wait is over.
