@@ -67,6 +67,8 @@ type Delivery struct {
 	ID       string // of the first message
 	Messages int
 	IsRetry  bool // the first message was delivered before
+	// Decisions is the property [tracing.Key] of the first message, as its producer has written it.
+	Decisions string
 	// StoredAt is when the first message became available to consumers, which is after its delay; zero: unknown.
 	StoredAt time.Time
 	// IsOrdered means that a failed message blocks its queue. Broker and QueueID identify that queue.
@@ -96,7 +98,7 @@ func (c *Calls) Handle(ctx context.Context, trail *tracing.Trail, d Delivery, ha
 	}
 	call := c.progress.Begin(queue, d.StoredAt, d.IsRetry)
 	defer func() { call.End(succeeded) }()
-	c.tracer.Handle(trail, tracing.Operation{Kind: sdk.KindMQ, Name: queue.Operation, Path: c.baseGroup}, func() tracing.Result {
+	c.tracer.Handle(trail, tracing.Operation{Kind: sdk.KindMQ, Name: queue.Operation, Path: c.baseGroup, SentDecisions: d.Decisions}, func() tracing.Result {
 		if n := int64(d.Messages); isBroadcast {
 			c.broadcasts.running.Add(n)
 			c.broadcasts.started.Add(n)

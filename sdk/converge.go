@@ -168,7 +168,9 @@ func (c *Client) buildReportFor(rules *Rules) (Report, []string) {
 		if _, isReported := works[ch.Name]; !isReported {
 			continue
 		}
-		p.Work, p.Outcomes, p.Totals = works[ch.Name], outcomes[ch.Name].history, outcomes[ch.Name].totals
+		texts := outcomes[ch.Name]
+		p.Work, p.Outcomes, p.Totals = works[ch.Name], texts.own.history, texts.own.totals
+		p.NeighborOutcomes, p.NeighborTotals = texts.asNeighbor.history, texts.asNeighbor.totals
 		p.Channel = ch.Name // the revision and hash are those that the parts were asked about
 		count := c.activity.Counter(ch.Name)
 		count.fillReport(&p)

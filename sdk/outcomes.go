@@ -39,25 +39,27 @@ func (c *Client) sampleOutcomes(now time.Time) {
 	c.samplingMu.Lock() // the recorder must not get older rules after newer ones
 	defer c.samplingMu.Unlock()
 	rules := c.Rules()
-	var releases []outcome.Release
+	var releases, asNeighbor []outcome.Release
 	var wasBraking []bool
 	for _, ch := range rules.Channels() {
-		if !ch.IsActive() || !ch.Concerns(c.id.Service) {
+		if !ch.IsActive() {
 			continue
 		}
-		r := outcome.Release{Channel: ch.Name, ID: ch.Release.ID, IsMember: c.id.Color != Neutral && ch.Has(c.id.Service)}
-		r.ReportInterval = rules.maxOutcomeReportGap(c.id.Service)
-		for _, color := range Colors {
-			r.IsOut[color], r.Share[color] = ch.StageOf(color) == Out, ch.Share.Of(color)
+		if ch.hasNeighbor(c.id.Service) && !rules.triesCodeOnChosenUsers(&c.id, ch) {
+			asNeighbor = append(asNeighbor, c.describeRelease(rules, ch, outcome.NeighborWork))
 		}
-		ch.applyReporting(&r, &c.id)
+		if !ch.Concerns(c.id.Service) {
+			continue
+		}
+		r := c.describeRelease(rules, ch, outcome.OwnWork)
+		r.IsMember = c.id.Color != Neutral && ch.Has(c.id.Service)
 		if (!r.IsMember || c.process.Outcomes.IsEntry.Load()) && ch.MayBrake(ch.Release.Trial) { // other members decide for their own colour
 			r.MayBrake = outcome.Color(ch.Release.Trial)
 		}
 		wasBraking = append(wasBraking, c.process.Outcomes.Channel(ch.Name).IsBraking())
 		releases = append(releases, r)
 	}
-	c.process.Outcomes.Sample(c.wallTime(now), releases)
+	c.process.Outcomes.Sample(c.wallTime(now), append(releases, asNeighbor...))
 	c.process.LostColors.Update(time.Now()) // it needs no wall clock
 	for i, r := range releases {
 		if isBraking := c.process.Outcomes.Channel(r.Channel).IsBraking(); isBraking && !wasBraking[i] {
@@ -68,23 +70,42 @@ func (c *Client) sampleOutcomes(now time.Time) {
 	}
 }
 
+// describeRelease returns the state of an active channel for one of the counts of the process.
+func (c *Client) describeRelease(rules *Rules, ch *Channel, role outcome.Role) outcome.Release {
+	r := outcome.Release{Channel: ch.Name, ID: ch.Release.ID, Revision: ch.Revision, Role: role, ReportInterval: rules.maxOutcomeReportGap(c.id.Service)}
+	for _, color := range Colors {
+		r.IsOut[color], r.Share[color] = ch.StageOf(color) == Out, ch.Share.Of(color)
+	}
+	ch.applyReporting(&r, &c.id)
+	return r
+}
+
 // maxOutcomeReportGap returns the longest time between two reports of a process with new outcomes.
 func (r *Rules) maxOutcomeReportGap(service string) time.Duration {
 	return r.minOutcomeReportGap(service) + r.reportJitter(service) + sampleInterval
 }
 
-// outcomeTexts has the values of [ChannelReport.Outcomes] and [ChannelReport.Totals].
-type outcomeTexts struct{ history, totals string }
+// outcomeTexts has the counts of a [ChannelReport].
+type outcomeTexts struct{ own, asNeighbor countTexts }
+
+type countTexts struct{ history, totals string }
 
 func (c *Client) outcomesOf(rules *Rules, ch *Channel, now time.Time) (texts outcomeTexts) {
-	counts := c.process.Outcomes.Channel(ch.Name)
-	if counts == nil || !ch.IsActive() {
+	if !ch.IsActive() {
 		return texts
 	}
-	heap := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
-	metrics.Read(heap)
-	texts.totals = counts.TotalsText(c.wallTime(now), int64(heap[0].Value.Uint64()), int64(runtime.NumGoroutine()))
-	texts.history = counts.Text(c.wallTime(now), rules.maxOutcomeReportGap(c.id.Service))
+	encode := func(counts *outcome.Channel, heap, goroutines int64) countTexts {
+		totals := counts.TotalsText(c.wallTime(now), heap, goroutines) // first, because the history gets the remaining space
+		return countTexts{counts.Text(c.wallTime(now), rules.maxOutcomeReportGap(c.id.Service)), totals}
+	}
+	if counts := c.process.Outcomes.Channel(ch.Name); counts != nil {
+		heap := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
+		metrics.Read(heap)
+		texts.own = encode(counts, int64(heap[0].Value.Uint64()), int64(runtime.NumGoroutine()))
+	}
+	if counts := c.process.Outcomes.AsNeighbor(ch.Name); counts != nil && counts.HasCounts() {
+		texts.asNeighbor = encode(counts, 0, 0)
+	}
 	return texts
 }
 

@@ -73,6 +73,9 @@ type ChannelReport struct {
 	Outcomes string `json:",omitempty" yaml:",omitempty"`
 	// Totals contains the results of each operation, like Outcomes.
 	Totals string `json:",omitempty" yaml:",omitempty"`
+	// NeighborOutcomes and NeighborTotals are like Outcomes and Totals, for the calls and messages that the process has
+	// handled for either colour of the channel. They are "" without such work.
+	NeighborOutcomes, NeighborTotals string `json:",omitempty" yaml:",omitempty"`
 	// IsBraking means that the process sends only probes to [Release.Trial].
 	IsBraking bool `json:",omitempty" yaml:",omitempty"`
 	// Tasks names the oldest work that counts on a colour without a share. See

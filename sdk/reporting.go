@@ -18,7 +18,8 @@ type Reporting struct {
 	WitnessBytes int `yaml:"witnessBytes" json:"witnessBytes"`
 	BriefBytes   int `yaml:"briefBytes,omitempty" json:"briefBytes,omitempty"`
 	// Witnesses has the highest rank of a witness by service/colour. A rank is a 16-bit hash of the boot ID.
-	// Without an entry, all processes are witnesses.
+	// Without an entry, all processes are witnesses. An entry without a colour also makes its service a neighbour: a
+	// service outside the channel that counts the calls and messages of the channel by their colour.
 	Witnesses map[string]int `yaml:"witnesses,omitempty" json:"witnesses,omitempty"`
 	// Sample is the number of ranks whose processes report the requests of [Release.Trial] within seconds;
 	// 0: all ranks. Witnesses do so for both colours.
@@ -44,12 +45,35 @@ func (c *Channel) Concerns(service string) bool {
 	return c.Reporting == nil || !slices.Contains(c.Reporting.Unrelated, service) || c.Has(service)
 }
 
+// hasNeighbor reports whether a service counts its work by the colour that the work carries. A service of the channel
+// does so too, because its base groups get the messages of both colours.
+func (c *Channel) hasNeighbor(service string) bool {
+	if c.Reporting == nil || c.Has(service) {
+		return c.Has(service)
+	}
+	_, isListed := c.Reporting.Witnesses[service]
+	return isListed
+}
+
+// triesCodeOnChosenUsers reports whether gray rules may choose the users of the code that a process has on trial. The
+// rules of another channel may choose the same users, and that channel would take the faults of this code for its own.
+func (r *Rules) triesCodeOnChosenUsers(id *Identity, other *Channel) bool {
+	own := r.ActiveChannel(id.Service)
+	if own == nil || own == other || id.Color == Neutral {
+		return false
+	}
+	return id.Color == own.Release.Trial && len(own.Entry)+len(own.Rings) > 0 && len(other.Entry)+len(other.Rings) > 0
+}
+
 // isWitness reports whether a process reports each of its methods and routes.
 func (c *Channel) isWitness(id *Identity) bool {
 	if c.Reporting == nil || len(c.Reporting.Witnesses) == 0 {
 		return true
 	}
 	highest, isLimited := c.Reporting.Witnesses[id.Service+"/"+id.Color.String()]
+	if !isLimited {
+		highest, isLimited = c.Reporting.Witnesses[id.Service]
+	}
 	return !isLimited || outcome.Rank(id.Boot) <= highest
 }
 

@@ -50,7 +50,7 @@ func (t *transport) sendByDNSName(r *http.Request, name *sdk.DNSName) (res *http
 	if trail.Open(t.tracer.client.Activity()) { // the called process counts the rest of the response
 		defer func() {
 			trail.RecordError(err)
-			trail.closeWith(Result{Failed: isFailedCall(res, err)}, false)
+			trail.closeWith(Result{Failed: isFailedCall(res, err)}, &Operation{})
 		}()
 	}
 	trail.RecordCall(name.Service)

@@ -19,6 +19,9 @@ type Operation struct {
 	// IsStream means that the request may never end. In a process outside the channel, a stream that
 	// has run for 10 s continues on the other colour when its colour is drained.
 	IsStream bool
+	// SentDecisions is the text that a message carries under [Key]. With it, the gate health of the sender's release sees
+	// whether this process fails more often for the messages of the new code.
+	SentDecisions string
 }
 
 // Result says how a request has ended.
@@ -77,7 +80,7 @@ func (t *Tracer) handle(trail *Trail, op Operation, name string, path sdk.TaskPa
 	}
 	trail.SetOperation(op.Kind, op.Name)
 	result := Result{Failed: true, Cause: outcome.Panic} // stays if the handler panics
-	defer func() { trail.closeWith(result, op.IsStream) }()
+	defer func() { trail.closeWith(result, &op) }()
 	result = handler()
 }
 
@@ -95,7 +98,7 @@ func (t *Tracer) Reattach(ctx context.Context, trail *Trail) context.Context {
 }
 
 // closeWith ends a request. It decides for all adapters what a result means.
-func (t *Trail) closeWith(r Result, isStream bool) {
+func (t *Trail) closeWith(r Result, op *Operation) {
 	if t == nil {
 		return
 	}
@@ -104,12 +107,12 @@ func (t *Trail) closeWith(r Result, isStream bool) {
 	if !t.hasEnded && t.activity != nil {
 		t.hasClientLeft = r.IsCanceled || t.response.hasLostClient()
 		r.Failed = r.Failed || t.hasFailed
-		r.IsCanceled = r.IsCanceled && t.isRoot && !isStream // elsewhere, the caller knows why it has left
-		r.IsCut = r.IsCut && !r.Failed && !isStream
+		r.IsCanceled = r.IsCanceled && t.isRoot && !op.IsStream // elsewhere, the caller knows why it has left
+		r.IsCut = r.IsCut && !r.Failed && !op.IsStream
 		if r.IsCut {
 			r.Failed, r.Code, r.Cause = true, "", outcome.Incomplete
 		}
-		t.countOutcome(&r)
+		t.countOutcome(&r, op.SentDecisions)
 		t.countInLane(r.Failed)
 	}
 	t.end()

@@ -88,8 +88,8 @@ func (t *Trail) startLatencyTimer() {
 	}
 }
 
-// countOutcome counts a request that has ended. The caller holds t.mu.
-func (t *Trail) countOutcome(r *Result) {
+// countOutcome counts a request that has ended. sentDecisions is [Operation.SentDecisions]. The caller holds t.mu.
+func (t *Trail) countOutcome(r *Result, sentDecisions string) {
 	t.running.End()
 	took, isTester := outcome.Untimed, t.isTester()
 	if t.changedAt != 0 {
@@ -112,6 +112,7 @@ func (t *Trail) countOutcome(r *Result) {
 			t.countInChannel(counts, d, r, took)
 		}
 	}
+	t.countForSenders(r, sentDecisions, took)
 }
 
 // countInChannel counts a request for the gate health. The request of a tester only marks its operation as tried.
@@ -120,15 +121,9 @@ func (t *Trail) countInChannel(counts *outcome.Channel, d *sdk.Decision, result 
 	if !ok {
 		return
 	}
-	r := outcome.Request{Key: key, Seed: uint32(t.seed), HasFailed: result.Failed, IsRetry: result.IsRetry, Code: result.Code, Cause: result.Cause, Took: took, Marks: t.marks}
+	r := t.describe(key, result, took)
 	if r.Kind = result.kindIn(counts, key.Kind); r.Kind.IsCut() && t.response.isCutMidway() {
 		r.Kind = r.Kind.Midway()
-	}
-	if t.response.fate == interrupted {
-		r.Took = outcome.Untimed
-	}
-	if r.Trace = t.trace; t.err != nil {
-		r.Err = *t.err
 	}
 	if counts.IsMember() {
 		r.Route = t.route
@@ -142,6 +137,21 @@ func (t *Trail) countInChannel(counts *outcome.Channel, d *sdk.Decision, result 
 	case counts.IsMember() && t.lane == "": // a lane tries other code
 		counts.CountTest(&r)
 	}
+}
+
+// describe returns the request that has ended, without its route.
+func (t *Trail) describe(key outcome.Key, result *Result, took time.Duration) outcome.Request {
+	r := outcome.Request{
+		Key: key, Seed: uint32(t.seed), HasFailed: result.Failed, IsRetry: result.IsRetry, Code: result.Code, Cause: result.Cause,
+		Took: took, Marks: t.marks, Trace: t.trace,
+	}
+	if t.response.fate == interrupted {
+		r.Took = outcome.Untimed
+	}
+	if t.err != nil {
+		r.Err = *t.err
+	}
+	return r
 }
 
 // outcomeKey returns the stream of a request. A process of the channel counts the work that it does.

@@ -227,7 +227,7 @@ func (t *Trail) Fail() {
 
 // Close ends the request. The decisions remain valid, and [Trail.Pin] can still add some. After
 // all holds are released, the trail counts nothing. Further calls do nothing.
-func (t *Trail) Close() { t.closeWith(Result{}, false) }
+func (t *Trail) Close() { t.closeWith(Result{}, &Operation{}) }
 
 // Hold keeps an open trail in flight after Close until release is called, so a drain waits for it. It is for
 // adapters. A stop does not wait for it, and between releases there is no trail to hold; services use [Tracer.Go].

@@ -10,6 +10,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/mq/rmq/internal/pullloop"
+	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
 // Handler handles messages, as in the client. Only its result decides whether they are retried.
@@ -60,7 +61,7 @@ func (s *settings) isSuccess(r consumer.ConsumeResult) bool {
 // is ConsumeRetryLater.
 func (m *member) runHandler(ctx context.Context, msgs []*primitive.MessageExt) consumer.ConsumeResult {
 	d := mq.Delivery{Topic: msgs[0].Topic, ID: msgs[0].MsgId, Messages: len(msgs), IsRetry: msgs[0].ReconsumeTimes > 0}
-	d.StoredAt = time.UnixMilli(msgs[0].StoreTimestamp)
+	d.StoredAt, d.Decisions = time.UnixMilli(msgs[0].StoreTimestamp), msgs[0].GetProperty(tracing.Key)
 	if queue := msgs[0].Queue; queue != nil && m.driver.settings.isOrdered {
 		d.IsOrdered, d.Broker, d.QueueID = true, queue.BrokerName, queue.QueueId
 	}

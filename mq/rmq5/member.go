@@ -283,6 +283,7 @@ func (m *member) handle(msg *v2.Message, handler Handler) (ok bool) {
 	}
 	ctx, trail := messages.stamper.Receive(context.WithValue(m.workCtx, groupKey{}, m.group), properties(msg.GetUserProperties()))
 	d := mq.Delivery{Topic: msg.GetTopic().GetName(), ID: system.GetMessageId(), Messages: 1, IsRetry: system.GetDeliveryAttempt() > 1}
+	d.Decisions = msg.GetUserProperties()[tracing.Key]
 	d.IsOrdered, d.Broker, d.QueueID = m.driver.isFIFO.Load(), system.GetStoreHost(), int(system.GetQueueId())
 	if stored := system.GetStoreTimestamp(); stored != nil {
 		d.StoredAt = stored.AsTime()

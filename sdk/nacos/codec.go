@@ -115,6 +115,9 @@ type wireChannel struct {
 	Totals   string   `json:"ot,omitempty"`
 	Tasks    []string `json:"t,omitempty"`
 
+	NeighborOutcomes string `json:"no,omitempty"`
+	NeighborTotals   string `json:"nt,omitempty"`
+
 	TaskStarts []int64 `json:"ts,omitempty"`
 	IsBraking  bool    `json:"br,omitempty"`
 
@@ -184,6 +187,7 @@ func marshal(r *sdk.Report) (string, error) {
 		w.Channels = append(w.Channels, wireChannel{
 			Name: c.Channel, Revision: c.Revision, Hash: truncateText(c.Hash), Converged: c.Converged, Blind: blind, BlindCodes: blindCodes,
 			InFlight: toColorPair(c.InFlight), Starts: toColorPair(c.Starts), Work: toWireWork(c.Work), Load: toWireLoad(c.Load), Undecided: c.Undecided, IsBraking: c.IsBraking,
+			NeighborOutcomes: c.NeighborOutcomes, NeighborTotals: c.NeighborTotals,
 			Outcomes: c.Outcomes, Totals: c.Totals, Tasks: truncateList(c.Tasks), TaskStarts: c.TaskStarts, StrayInFlight: toColorPair(c.StrayInFlight), StrayStarts: toColorPair(c.StrayStarts),
 		})
 	}
@@ -228,6 +232,7 @@ func unmarshal(text string) (sdk.Report, error) {
 		r.Channels = append(r.Channels, sdk.ChannelReport{
 			Channel: c.Name, Revision: c.Revision, Hash: c.Hash, Converged: c.Converged, Blind: fromWireTexts(c.Blind, c.BlindCodes),
 			InFlight: c.InFlight.perColor(), Starts: c.Starts.perColor(), Work: fromWireWork(c.Work), Load: c.Load.load(), Undecided: c.Undecided, IsBraking: c.IsBraking,
+			NeighborOutcomes: c.NeighborOutcomes, NeighborTotals: c.NeighborTotals,
 			Outcomes: c.Outcomes, Totals: c.Totals, Tasks: c.Tasks, TaskStarts: c.TaskStarts, StrayInFlight: c.StrayInFlight.perColor(), StrayStarts: c.StrayStarts.perColor(),
 		})
 	}

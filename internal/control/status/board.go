@@ -107,6 +107,7 @@ func (w *Watcher) LookWith(ctx context.Context, reports []sdk.Report, unreadable
 		b.Measured = &sdk.PerColor[int64]{Blue: int64(math.Round(60 * rate.Blue)), Green: int64(math.Round(60 * rate.Green))}
 	}
 	if t, ok := b.Release.Trial(b.Channel, reports, time.Now()); ok {
+		t.Neighbors = w.store.NeighborReports(ctx, b.Channel)
 		// The monitor also watches while a runner judges. Otherwise it would not know which processes have crashed with that runner.
 		b.setVerdict(runners.Measurement, w.monitor.Judge(ctx, t, unreadable, w.store.Load))
 	}

@@ -176,8 +176,13 @@ func (now *reading) readReports(ctx context.Context, urgent []*ChannelState) {
 		// The snapshot must read these documents after the reports, and then names their errors.
 		docs, _ := now.live.ReadDocuments(ctx, names)
 		docs = slices.DeleteFunc(docs, func(d store.Doc) bool { return d.Channel == nil })
+		neighbors := map[string]int{}
+		for _, d := range docs {
+			maps.Copy(neighbors, reporting.ScopeOf(d.Channel).Neighbors)
+		}
 		isWanted = func(service string) bool {
-			return slices.ContainsFunc(docs, func(d store.Doc) bool { return d.Concerns(service) })
+			_, isNeighbor := neighbors[service]
+			return isNeighbor || slices.ContainsFunc(docs, func(d store.Doc) bool { return d.Concerns(service) })
 		}
 		now.hasReports = func(channel string) bool {
 			return slices.ContainsFunc(docs, func(d store.Doc) bool { return d.Name == channel })

@@ -15,24 +15,23 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// findCallers reads all reports once, to find the services that the release does not depend on. During a release
-// it only adds callers. The next publish records the result.
-func (op *operation) findCallers(ctx context.Context) {
+// findScope reads all reports once, to find the neighbours and the services that the release does not depend on. During
+// a release it only adds callers and neighbours. The next publish records the result.
+func (op *operation) findScope(ctx context.Context) {
 	candidates := op.scope.Unrelated
 	if !op.doc.IsActive() {
 		candidates = slices.DeleteFunc(slices.Sorted(maps.Keys(op.store.listedServices(ctx))), op.doc.Has)
 	}
-	if len(candidates) == 0 {
-		return
-	}
 	reports, err := op.store.readScope(ctx, reporting.Scope{})
 	unreadable := reportread.Services(err)
-	op.scope = reporting.FindScope(op.settings.extendServices(slices.Clone(op.doc.Services)), candidates, unreadable, reports)
+	services := op.settings.extendServices(slices.Clone(op.doc.Services))
+	op.scope = reporting.FindScope(services, candidates, unreadable, reports).WithNeighbors(services, reports, op.scope.Neighbors)
 	if ignored := slices.DeleteFunc(unreadable, op.scope.Includes); len(ignored) > 0 {
 		op.Warn(textForeignReportsUnreadable.New(strings.Join(ignored, ", ")))
 	}
-	// The release does not wait for these reports, so the next publish may come before they are all written.
-	op.scope.Jitter = sdk.Duration(jitter.Advise(op.scope.Processes*3/2, jitter.WritesPerSecond))
+	if len(candidates) > 0 { // the release does not wait for these reports, so the next publish may come before they are all written
+		op.scope.Jitter = sdk.Duration(jitter.Advise(op.scope.Processes*3/2, jitter.WritesPerSecond))
+	}
 }
 
 // recordReporting writes into the next document how much the processes report.

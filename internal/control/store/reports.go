@@ -3,6 +3,7 @@ package store
 import (
 	"context"
 	"errors"
+	"maps"
 	"slices"
 
 	"github.com/bluegreen-go/bluegreen/internal/control/fleet/reporting"
@@ -22,6 +23,17 @@ func (s *Store) readScope(ctx context.Context, scope reporting.Scope) ([]sdk.Rep
 func (s *Store) ChannelReports(ctx context.Context, ch *sdk.Channel) ([]sdk.Report, error) {
 	reports, err := s.readScope(ctx, reporting.ScopeOf(ch))
 	return s.excludeUnreadable(ctx, ch, reporting.Scope{}, err).Select(reports, err)
+}
+
+// NeighborReports returns the readable reports of the neighbours that [Store.ChannelReports] leaves out. A release does
+// not depend on them, so a missing one is no error.
+func (s *Store) NeighborReports(ctx context.Context, ch *sdk.Channel) []sdk.Report {
+	scope := reporting.ScopeOf(ch)
+	if !slices.ContainsFunc(slices.Collect(maps.Keys(scope.Neighbors)), scope.IsOnlyNeighbor) {
+		return nil
+	}
+	reports, _ := s.Agents(reportread.WithSelection(ctx, scope.IsOnlyNeighbor))
+	return slices.DeleteFunc(slices.Clone(reports), func(r sdk.Report) bool { return !scope.IsOnlyNeighbor(r.Identity.Service) })
 }
 
 // excludeUnreadable returns a scope without the unreadable services of other channels, if the channel is idle. An

@@ -34,7 +34,7 @@ func (s *Store) Activate(ctx context.Context, channel string, release sdk.Releas
 		return Doc{}, err
 	}
 	if !op.doc.IsActive() {
-		op.findCallers(ctx)
+		op.findScope(ctx)
 		op.observeProcesses(ctx, nil)
 		op.roster.WithLock(func(r *roster.Roster) { r.BeginRelease(op.doc.Revision + 1) })
 		next, err := transition.Activate(op.doc.Channel, release)

@@ -36,7 +36,9 @@ func (s *Store) Close(ctx context.Context, channel string, color sdk.Color) (*Ce
 		return finishWithdrawal(ctx, op, color)
 	}
 	if op.doc.Stage.Of(color) != sdk.Out {
-		op.findCallers(ctx)
+		if len(op.scope.Unrelated) > 0 { // one of them may have become a caller
+			op.findScope(ctx)
+		}
 		if err := awaitNoFaults(ctx, op, exclusiveShare(color.Other())); err != nil {
 			return nil, err
 		}

@@ -25,7 +25,7 @@ func (s *Store) OpenDeployed(ctx context.Context, channel string, color sdk.Colo
 		return op.doc, err
 	}
 	if op.doc.Stage.Of(color) == sdk.Out {
-		op.findCallers(ctx)
+		op.findScope(ctx)
 		op.observeProcesses(ctx, nil)
 		op.roster.WithLock(func(r *roster.Roster) { r.ExpectAgain(fleet.MatchColor(op.doc.Channel, color)) })
 		if err := op.Check(ctx, preflight.Open, func(s *preflight.Snapshot, _ *preflight.Channel) { s.IsWayBack = s.IsWayBack || d.IsUnchanged }); err != nil { // before the wait, which the cause may block

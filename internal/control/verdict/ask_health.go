@@ -35,6 +35,8 @@ const (
 type Reading struct {
 	Rules   *sdk.Channel
 	Reports []sdk.Report
+	// Neighbors is [Trial.Neighbors].
+	Neighbors []sdk.Report
 	// Counts is the table of Reports. The verdict, the baseline and the search for a cause share it.
 	Counts     counts.Table
 	Unreadable error // why some or all reports are missing
@@ -47,7 +49,7 @@ func (m *Monitor) Check(ctx context.Context, settings *plan.Health, s Subject, r
 	ch := r.Rules
 	reports, unreadable := reporting.ScopeOf(ch).Select(r.Reports, r.Unreadable)
 	t := Trial{
-		Channel: ch, New: s.Color, Settings: settings, Reports: reports, Now: time.Now(), pace: s.Pace, counts: r.Counts,
+		Channel: ch, New: s.Color, Settings: settings, Reports: reports, Neighbors: r.Neighbors, Now: time.Now(), pace: s.Pace, counts: r.Counts,
 		Accepted: s.Accepted, Overload: s.Overload, Unchanged: s.Unchanged, Bystanders: s.Bystanders, isFinal: s.Need == Final, precedesAcceptance: s.Need == Acceptable,
 	}
 	h := m.Judge(ctx, t, unreadable, load)

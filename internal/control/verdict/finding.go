@@ -27,6 +27,9 @@ type Finding struct {
 	IsPassedOn bool `json:"passedOn,omitempty"`
 	// IsOfBystander means that the service is one of [Trial.Bystanders], or only passes the fault of one on.
 	IsOfBystander bool `json:"bystander,omitempty"`
+	// NeighborOf names the services of the release whose calls or messages reach the service. If it is not "", the colours
+	// of the figures are those of that work, and not those of the service's processes.
+	NeighborOf string `json:"neighborOf,omitempty"`
 	// Measure is "" for failures, crashes and a Limit. Otherwise it says what Bad counts:
 	//
 	//   - answer: requests that got the status Result

@@ -15,7 +15,11 @@ func (f Finding) String() string { return f.Message().String() }
 
 // Message returns the text of the finding in the form that the panel translates.
 func (f Finding) Message() message.Message {
-	text := textFinding.New(strings.TrimSpace(f.Service+" "+f.Operation), f.describeFigures())
+	subject := strings.TrimSpace(f.Service + " " + f.Operation)
+	text := textFinding.New(subject, f.describeFigures())
+	if f.NeighborOf != "" {
+		text = textOfNeighbor.New(subject, f.NeighborOf, f.describeFigures())
+	}
 	if f.IsBrokenInBoth() {
 		text = textBrokenInBoth.New(text)
 	}
@@ -74,6 +78,9 @@ func (f Finding) describeFigures() message.Message {
 	}
 	if f.Measure == "" && f.Of == compare.Processes {
 		return textCrashes.New(bad, own, oldBad, old, all, oldAll)
+	}
+	if f.NeighborOf != "" {
+		return textForBoth.New(bad, all, f.describeBadRequests(unit), own, oldBad, oldAll, old)
 	}
 	return textOfBoth.New(bad, all, f.describeBadRequests(unit), own, oldBad, oldAll, old)
 }

@@ -22,6 +22,8 @@ type Trial struct {
 	// Settings are those of the plan; nil: the defaults.
 	Settings *plan.Health
 	Reports  []sdk.Report
+	// Neighbors has the reports of the neighbours that Reports lacks, because the release does not depend on them.
+	Neighbors []sdk.Report
 	// Crashes counts the recent crashes of each service. A [Monitor] sets it.
 	Crashes map[string]Crashes
 	Now     time.Time
@@ -43,8 +45,8 @@ type Trial struct {
 	isFinal            bool // the old code is about to go
 	precedesAcceptance bool // an operator is about to accept the new code
 	// What a [Monitor] remembers; nil: only the reports and the present rules count.
-	histories aggregate.Histories
-	shares    reference.Timeline
+	histories, neighborHistories aggregate.Histories
+	shares                       reference.Timeline
 }
 
 // Span is a period of time. The zero value is empty.
@@ -73,10 +75,13 @@ func Judge(t Trial) *Health {
 	hasRunner := t.New != sdk.Neutral
 	explained := t.explainSignals(fleet, &tests)
 	decision := decide.Decide(fleet, explained, hasRunner)
-	if decision.State != compare.Worse && t.Channel.StageOf(fleet.New) == sdk.Out {
+	neighbors := t.judgeNeighbors(fleet, &tests)
+	if decision.State != compare.Worse && !neighbors.isWorse() && t.Channel.StageOf(fleet.New) == sdk.Out {
 		return nil // the next code of this colour has not served yet
 	}
-	return newHealth(fleet, &tests, explained, decision)
+	h := newHealth(fleet, &tests, explained, decision)
+	h.addNeighbors(neighbors)
+	return h
 }
 
 func (t *Trial) runTests(fleet *aggregate.Fleet, references reference.Chooser) compare.Result {

@@ -61,6 +61,8 @@ var (
 	textOnlyOn      = message.Declare("finding.only-on", "only on %s")
 	textOnlyFor     = message.Declare("finding.only-for", "only for %s")
 	textOfBoth      = message.Declare("finding.of-both", "%s of %s %s on %s, %s of %s on %s")
+	textOfNeighbor  = message.Declare("finding.of-neighbor", "%s, a neighbour of %s: %s")
+	textForBoth     = message.Declare("finding.for-both", "%s of %s %s for %s, %s of %s for %s")
 	textCrashes     = message.Declare("finding.crashes", "number of crashes: %s on %s, %s on %s; running processes: %s and %s")
 	textFailed      = message.Declare("finding.failed", "%s failed")
 	textLogged      = message.Declare("finding.logged", "requests logged an error")

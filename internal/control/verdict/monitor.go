@@ -28,13 +28,13 @@ type Crashes struct {
 // ones. It knows only the processes that it has seen. The zero Monitor
 // is ready to use. Its methods may be called concurrently.
 type Monitor struct {
-	mu             sync.Mutex
-	release        string
-	revision       int64     // of the channel at the last call
-	lastObservedAt time.Time // of the last call
-	processes      map[string]*watchedProcess
-	histories      aggregate.Histories
-	shares         shareRecord
+	mu                           sync.Mutex
+	release                      string
+	revision                     int64     // of the channel at the last call
+	lastObservedAt               time.Time // of the last call
+	processes                    map[string]*watchedProcess
+	histories, neighborHistories aggregate.Histories
+	shares                       shareRecord
 }
 
 // watchedProcess is a process that a monitor has seen.
@@ -61,11 +61,11 @@ func (m *Monitor) Judge(ctx context.Context, t Trial, unreadable error, load fun
 	m.mu.Lock()
 	if m.processes == nil || m.release != t.Channel.Release.ID || !t.Channel.IsActive() {
 		m.processes, m.histories, m.release = map[string]*watchedProcess{}, aggregate.Histories{}, t.Channel.Release.ID
-		m.shares = shareRecord{}
+		m.shares, m.neighborHistories = shareRecord{}, aggregate.Histories{}
 	}
 	m.shares.observe(t.Channel)
 	hasMissedShares := m.shares.hasGap
-	if t.histories = m.histories; canLoad {
+	if t.histories, t.neighborHistories = m.histories, m.neighborHistories; canLoad {
 		m.updateProcesses(t.Channel, t.Reports, t.Now)
 		missing = m.unexplainedExits()
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/control/fleet/counts"
 	"github.com/bluegreen-go/bluegreen/internal/control/verdict/aggregate"
 	"github.com/bluegreen-go/bluegreen/internal/control/verdict/compare"
 	"github.com/bluegreen-go/bluegreen/internal/control/verdict/decide"
@@ -77,6 +78,8 @@ type Health struct {
 	// Awaited lists the quiet and untried services that need more requests before the old code goes, or else the
 	// jobs whose first run is due. Only a runner knows them.
 	Awaited []string `json:"-"`
+
+	countsOfCause *counts.Table // nil: those of the channel
 }
 
 var stateOfDecision = map[compare.State]State{compare.Undecided: Undecided, compare.Different: Different, compare.Worse: Worse}

@@ -28,7 +28,9 @@ type Channel struct {
 	streams        atomic.Pointer[streams]
 	totals         [colorCount]atomic.Pointer[colorTotals]
 	requestCount   atomic.Int64
-	promptCount    atomic.Int64 // the part of requestCount for [Release.IsPrompt]
+	promptCount    atomic.Int64             // the part of requestCount for [Release.IsPrompt]
+	firstRevision  [colorCount]atomic.Int64 // of the decisions for the present code of a colour
+	isBrief        atomic.Bool
 	brake          brake
 	recentFailures [1024]atomic.Uint64 // recent failures: stream and seed
 
@@ -64,6 +66,7 @@ func newChannel(recorder *Recorder, now time.Time, r Release) *Channel {
 	c.streams.Store(&streams{byKey: map[Key]*stream{}})
 	for color := range c.totals {
 		c.totals[color].Store(newColorTotals())
+		c.firstRevision[color].Store(r.Revision)
 	}
 	return c
 }
@@ -125,7 +128,11 @@ func (c *Channel) sample(now time.Time, r Release) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.collectNewCounts(now)
+	c.isBrief.Store(r.Limit.IsBrief)
 	for color := range Color(colorCount) {
+		if r.IsOut[color] {
+			c.firstRevision[color].Store(r.Revision + 1)
+		}
 		if !c.isColorAtStageOut[color] || r.IsOut[color] {
 			continue
 		}
@@ -211,7 +218,7 @@ func (c *Channel) Text(now time.Time, pace time.Duration) string {
 
 // maxReportBytes returns the limit of the history and the totals together.
 func (c *Channel) maxReportBytes() int {
-	channels := max(1, len(c.recorder.all()))
+	channels := c.recorder.historyCount()
 	most := min(MaxHistoryBytes, MaxAllHistoriesBytes/channels)
 	switch {
 	case c.limit == Limit{}:

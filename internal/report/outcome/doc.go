@@ -11,6 +11,9 @@
 // size does not depend on the duration, and they can be judged without the history. They end with a few bad
 // requests, each an [Example] that the process has logged with its error.
 //
+// A process that serves the requests or messages of a channel has a second history and second totals for it. They count
+// by the colour that the work has carried, see [Recorder.AsNeighbor].
+//
 // Counting allocates only for the first request of an operation or a [Mark], and for an example. It takes a lock
 // only then and for a bad request or that of a tester.
 package outcome

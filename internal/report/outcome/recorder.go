@@ -26,12 +26,24 @@ type Recorder struct {
 
 	marks        markTable
 	channels     atomic.Pointer[[]*Channel]
-	timingBudget atomic.Int64 // how many more requests [Recorder.ShouldTime] selects until the next sample
+	neighbors    atomic.Pointer[[]*Channel] // see [Recorder.AsNeighbor]
+	timingBudget atomic.Int64               // how many more requests [Recorder.ShouldTime] selects until the next sample
 }
+
+// Role says which of the two counts of a channel a process keeps.
+type Role uint8
+
+// The roles.
+const (
+	OwnWork      Role = iota // see [Recorder.Channel]
+	NeighborWork             // see [Recorder.AsNeighbor]
+)
 
 // Release is the state of an active channel.
 type Release struct {
 	Channel, ID string
+	Revision    int64
+	Role        Role
 	IsMember    bool             // the process has a colour and belongs to the channel
 	IsOut       [colorCount]bool // the colour is at the stage out
 	Share       [colorCount]int
@@ -52,8 +64,17 @@ const alwaysTimedRequestsPerSample = 20
 func (r *Recorder) ShouldTime() bool { return r.timingBudget.Load() > 0 && r.timingBudget.Add(-1) >= 0 }
 
 // Channel returns the counts of an active channel, or nil.
-func (r *Recorder) Channel(name string) *Channel {
-	for _, c := range r.all() {
+func (r *Recorder) Channel(name string) *Channel { return findChannel(r.all(), name) }
+
+// AsNeighbor returns the counts of the work that the process does for the requests and messages of an active channel,
+// by the colour that they carry. It returns nil if the process is no neighbour of the channel.
+func (r *Recorder) AsNeighbor(name string) *Channel { return findChannel(r.allAsNeighbor(), name) }
+
+// IsNeighbor reports whether the process is a neighbour of any channel.
+func (r *Recorder) IsNeighbor() bool { return len(r.allAsNeighbor()) > 0 }
+
+func findChannel(all []*Channel, name string) *Channel {
+	for _, c := range all {
 		if c.name == name {
 			return c
 		}
@@ -61,8 +82,11 @@ func (r *Recorder) Channel(name string) *Channel {
 	return nil
 }
 
-func (r *Recorder) all() []*Channel {
-	if all := r.channels.Load(); all != nil {
+func (r *Recorder) all() []*Channel           { return loadChannels(&r.channels) }
+func (r *Recorder) allAsNeighbor() []*Channel { return loadChannels(&r.neighbors) }
+
+func loadChannels(list *atomic.Pointer[[]*Channel]) []*Channel {
+	if all := list.Load(); all != nil {
 		return *all
 	}
 	return nil
@@ -72,38 +96,62 @@ func (r *Recorder) all() []*Channel {
 // It forgets the channels that are not among them. Call it every second and after each change of
 // the rules, from one goroutine at a time.
 func (r *Recorder) Sample(now time.Time, releases []Release) {
-	next := make([]*Channel, len(releases))
-	for i, release := range releases {
-		c := r.Channel(release.Channel)
-		if c == nil || c.releaseID != release.ID || c.isMember != release.IsMember {
-			c = newChannel(r, now, release)
-		}
-		c.sample(now, release)
-		next[i] = c
-	}
-	if !slices.Equal(next, r.all()) {
-		r.channels.Store(&next)
-	}
-	own := slices.IndexFunc(next, (*Channel).IsMember)
+	r.sample(now, releases, OwnWork, &r.channels)
+	r.sample(now, releases, NeighborWork, &r.neighbors)
+	all := r.all()
+	own := slices.IndexFunc(all, (*Channel).IsMember)
 	if onSample := r.OnSample.Load(); onSample != nil && (*onSample)(own >= 0) && own >= 0 {
-		next[own].requestCount.Add(1)
+		all[own].requestCount.Add(1)
 	}
 	r.timingBudget.Store(alwaysTimedRequestsPerSample)
 }
 
+// sample updates the list of the channels with a role.
+func (r *Recorder) sample(now time.Time, releases []Release, role Role, list *atomic.Pointer[[]*Channel]) {
+	var next []*Channel
+	for _, release := range releases {
+		if release.Role != role {
+			continue
+		}
+		c := findChannel(loadChannels(list), release.Channel)
+		if c == nil || c.releaseID != release.ID || c.isMember != release.IsMember {
+			c = newChannel(r, now, release)
+		}
+		c.sample(now, release)
+		next = append(next, c)
+	}
+	if !slices.Equal(next, loadChannels(list)) {
+		list.Store(&next)
+	}
+}
+
 // Total returns the number of requests in all histories. It changes when there is something new to
 // report.
-func (r *Recorder) Total() (n int64) {
-	for _, c := range r.all() {
-		n += c.requestCount.Load()
+func (r *Recorder) Total() int64 {
+	return r.sum(func(c *Channel) int64 { return c.requestCount.Load() })
+}
+
+// PromptTotal is like [Recorder.Total] for the requests of [Release.IsPrompt].
+func (r *Recorder) PromptTotal() int64 {
+	return r.sum(func(c *Channel) int64 { return c.promptCount.Load() })
+}
+
+func (r *Recorder) sum(count func(*Channel) int64) (n int64) {
+	for _, list := range [...][]*Channel{r.all(), r.allAsNeighbor()} {
+		for _, c := range list {
+			n += count(c)
+		}
 	}
 	return n
 }
 
-// PromptTotal is like [Recorder.Total] for the requests of [Release.IsPrompt].
-func (r *Recorder) PromptTotal() (n int64) {
-	for _, c := range r.all() {
-		n += c.promptCount.Load()
+// historyCount returns the number of histories that share the space of a report.
+func (r *Recorder) historyCount() int {
+	n := len(r.all())
+	for _, c := range r.allAsNeighbor() {
+		if c.HasCounts() {
+			n++
+		}
 	}
-	return n
+	return max(1, n)
 }

@@ -141,7 +141,7 @@ func (m *member) consume(q *queue, msg *message) {
 	p, client := m.process, m.process.Client()
 	cancelRedelivery := context.AfterFunc(m.connected, func() { q.messages <- msg })
 	ctx, trail := p.Tracer().ReceiveDirect(context.Background(), mq.ServingText(client.Rules(), client.Identity().Caller(), msg.stamp.Text))
-	delivery := mq.Delivery{Topic: msg.topic, Messages: 1, StoredAt: p.world.appliedAt.Add(msg.sentAt), IsRetry: m.broker.recordDelivery(m, msg)}
+	delivery := mq.Delivery{Topic: msg.topic, Messages: 1, Decisions: msg.stamp.Text, StoredAt: p.world.appliedAt.Add(msg.sentAt), IsRetry: m.broker.recordDelivery(m, msg)}
 	isHandled := m.Handle(ctx, trail, delivery, func(context.Context) bool { return p.work("message", nil) == http.StatusOK })
 	if cancelRedelivery() {
 		m.broker.recordResult(m, q, msg, isHandled)

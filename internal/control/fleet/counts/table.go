@@ -41,6 +41,20 @@ func Read(channel string, reports []sdk.Report) Table {
 	return t
 }
 
+// ReadNeighbors returns the table of the work that processes have done for a channel, by the colour of that work. It has
+// rows only for the processes with such counts.
+func ReadNeighbors(channel string, reports ...[]sdk.Report) (t Table) {
+	for _, list := range reports {
+		for i := range list {
+			if of, _ := list[i].Of(channel); of.NeighborOutcomes != "" {
+				t.Reports = append(t.Reports, list[i])
+				t.Processes = append(t.Processes, Process{Report: &list[i], HistoryText: of.NeighborOutcomes, TotalsText: of.NeighborTotals})
+			}
+		}
+	}
+	return t
+}
+
 // DropDecoded frees the memory of the decoded parts, for a table that is kept but seldom read again.
 func (t Table) DropDecoded() {
 	for i := range t.Processes {

@@ -34,15 +34,19 @@ const (
 func Allot(ch *sdk.Channel, reports []*sdk.Report, scope Scope) *sdk.Reporting {
 	r := &sdk.Reporting{
 		Processes: len(reports), WitnessBytes: outcome.MaxHistoryBytes, Sample: sampleSize(ch, reports),
-		Unrelated: scope.Unrelated, UnrelatedProcesses: scope.Processes, UnrelatedJitter: scope.Jitter,
+		Unrelated: scope.Unrelated, UnrelatedProcesses: scope.Processes, UnrelatedJitter: scope.Jitter, Witnesses: maps.Clone(scope.Neighbors),
 	}
+	if len(reports) <= minWitnesses && !scope.hasLargeNeighbor() {
+		return r
+	}
+	spare := budgetBytes/max(1, len(reports)+scope.Processes) - stateBytes
+	r.BriefBytes = min(max(spare/2, minBriefBytes), maxBriefBytes)
 	if len(reports) <= minWitnesses {
 		return r
 	}
 	var witnesses int
 	r.Witnesses, witnesses = chooseWitnesses(reports)
-	spare := budgetBytes/(len(reports)+scope.Processes) - stateBytes
-	r.BriefBytes = min(max(spare/2, minBriefBytes), maxBriefBytes)
+	maps.Copy(r.Witnesses, scope.Neighbors)
 	left := spare*len(reports) - r.BriefBytes*(len(reports)-witnesses)
 	r.WitnessBytes = min(max(left/witnesses-methodBytes, minWitnessBytes), outcome.MaxHistoryBytes)
 	return r

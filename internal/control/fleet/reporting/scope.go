@@ -8,11 +8,14 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// Scope describes the services whose reports a release does not read. The zero Scope reads all.
+// Scope describes the services that a release does not depend on. The zero Scope depends on all, and has no neighbours.
 type Scope struct {
 	Unrelated []string
 	Processes int          // of those services
 	Jitter    sdk.Duration // for those processes
+	// Neighbors has the services outside the channel that get its calls or messages, with the highest rank of their
+	// witnesses. If such a service is also in Unrelated, only the verdict reads its reports, and no step waits for them.
+	Neighbors map[string]int
 }
 
 // ScopeOf returns the scope that a channel's document records.
@@ -21,10 +24,13 @@ func ScopeOf(ch *sdk.Channel) Scope {
 		return Scope{}
 	}
 	r := ch.Reporting
-	return Scope{Unrelated: slices.DeleteFunc(slices.Clone(r.Unrelated), ch.Has), Processes: r.UnrelatedProcesses, Jitter: r.UnrelatedJitter}
+	s := Scope{Unrelated: slices.DeleteFunc(slices.Clone(r.Unrelated), ch.Has), Processes: r.UnrelatedProcesses, Jitter: r.UnrelatedJitter}
+	s.Neighbors = maps.Clone(r.Witnesses)
+	maps.DeleteFunc(s.Neighbors, func(key string, _ int) bool { return isServiceColorKey(key) })
+	return s
 }
 
-// Includes reports whether the release reads a service.
+// Includes reports whether the release depends on a service.
 func (s Scope) Includes(service string) bool { return !slices.Contains(s.Unrelated, service) }
 
 // Select returns the reports and the errors of the included services. It does not change its arguments.

@@ -23,6 +23,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/report/appconfig"
 	"github.com/bluegreen-go/bluegreen/internal/rules/catalog"
+	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 // The times between two reads.
@@ -183,6 +184,9 @@ func (o *Observer) readFleet(ctx context.Context, s *checks.Snapshot, state moni
 		if f.Rules.IsActive() || len(o.comparing) > 0 {
 			o.readReports(ctx, f, state)
 		}
+		if len(o.comparing) > 0 {
+			f.Neighbors = o.readNeighbors(ctx, f.Rules)
+		}
 		f.Counts = counts.Read(f.Rules.Name, f.Reports)
 		s.Now = clock.Now()
 		o.compareColors(ctx, f, state)
@@ -193,6 +197,15 @@ func (o *Observer) readFleet(ctx context.Context, s *checks.Snapshot, state moni
 	}
 	f.UnreadableFor = o.unreadableFor
 	o.unreadableFor += o.interval(state)
+}
+
+// neighborReadLimit keeps a slow read of the neighbours from delaying the verdict on the channel.
+const neighborReadLimit = 3 * time.Second
+
+func (o *Observer) readNeighbors(ctx context.Context, ch *sdk.Channel) []sdk.Report {
+	ctx, cancel := context.WithTimeout(ctx, neighborReadLimit)
+	defer cancel()
+	return o.client.Store.NeighborReports(ctx, ch)
 }
 
 // readReports updates the roster too, if the checks need the view of the fleet.

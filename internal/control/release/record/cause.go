@@ -18,7 +18,7 @@ func (r *Record) recordCause(table counts.Table, h *verdict.Health) {
 	if h != nil && len(h.Findings) > 0 && (h.State == verdict.Worse || h.State == verdict.Different) {
 		suspect = suspectOf(h.Findings[0])
 	}
-	r.Facts.Cause = r.findCause(table, suspect)
+	r.Facts.Cause = r.findCause(h.CountsOfCause(table), suspect)
 }
 
 // CauseText describes [Facts.Cause], without the figures that the reason for the stop has. It is zero without a cause.

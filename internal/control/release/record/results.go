@@ -71,7 +71,7 @@ func resultsOf(h *verdict.Health) map[string]Result {
 		if h.IsUntried(service) {
 			state = verdict.Untried
 		}
-		isCause := len(h.Findings) > 0 && h.Findings[0].Service == service
+		isCause := len(h.Findings) > 0 && (h.Findings[0].Service == service || h.Findings[0].NeighborOf == service)
 		results[service] = Result{Verdict: state, IsCause: isCause, IsPassedOn: slices.Contains(callers, service)}
 	}
 	for _, o := range h.Operations {

@@ -3,6 +3,7 @@
 //
 // series.go, latency.go and shift.go test intervals. results.go and work.go test totals. processes.go, background.go,
 // referrals.go and coverage.go observe what needs no statistics. untried.go adds the operations without requests of users.
+// neighbors.go runs the tests of intervals and totals on the work of neighbours.
 // pace.go, quiet.go and unmet.go say which requests a release waits for.
 package compare
 
@@ -50,6 +51,8 @@ type Result struct {
 	PaceSetters Subjects
 	// Awaited lists the quiet and untried services that need more requests before the old code goes.
 	Awaited []string
+
+	sequentialTests, tallyTests int
 }
 
 // serviceTests runs the tests of one service.
@@ -73,7 +76,7 @@ func Run(in Input) Result {
 		tallyTests += t.planTotals()
 		services = append(services, t)
 	}
-	r, budget := Result{Series: map[string][]*Series{}}, BudgetOf(in.Settings)
+	r, budget := Result{Series: map[string][]*Series{}, sequentialTests: sequentialTests, tallyTests: tallyTests}, BudgetOf(in.Settings)
 	for _, t := range services {
 		coverage := t.listCoverage()
 		found := slices.Concat(

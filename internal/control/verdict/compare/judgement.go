@@ -52,6 +52,8 @@ const (
 	Release Origin = 1 << iota
 	// Bystander means that the service is a bystander, or only passes the fault of one on.
 	Bystander
+	// Neighbor means that the service has counted the work by the colour of its sender, see [RunForNeighbors].
+	Neighbor
 )
 
 // State is the weight of a finding in the verdict.

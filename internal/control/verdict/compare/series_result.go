@@ -2,6 +2,7 @@ package compare
 
 import (
 	"cmp"
+	"slices"
 
 	"github.com/bluegreen-go/bluegreen/internal/control/verdict/aggregate"
 	"github.com/bluegreen-go/bluegreen/internal/control/verdict/stats"
@@ -80,7 +81,8 @@ func (s *Series) isSuspect(now outcome.Slot) bool {
 // mostSpecific returns the series of the one method that shows the same difference, if only one does. If several do,
 // it returns that of all methods.
 func (t *serviceTests) mostSpecific(of *Series) *Series {
-	if of.IsBackground() || of.Harm == Shift { // neither has methods
+	hasSum := slices.ContainsFunc(t.series, func(s *Series) bool { return s.IsWhole && s.Kind == of.Kind })
+	if of.IsBackground() || of.Harm == Shift || !hasSum { // none of them has methods
 		return of
 	}
 	var whole, method *Series

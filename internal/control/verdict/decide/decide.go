@@ -37,7 +37,7 @@ func Decide(fleet *aggregate.Fleet, all []compare.Signal, hasRunner bool) Decisi
 		case f.State == compare.Ignored && f.Consent != compare.Undeclared:
 		case f.State != compare.Note:
 			candidates = append(candidates, f)
-		case fleet.Channel.Has(f.Service):
+		case fleet.Channel.Has(f.Service), f.Origin == compare.Neighbor:
 			d.Notes = append(d.Notes, f)
 		}
 	}

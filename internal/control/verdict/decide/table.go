@@ -40,6 +40,11 @@ var table = []rule{
 	{from: compare.Suspect, origin: compare.Bystander, basis: past, harm: mild, state: compare.Note},
 	{from: compare.Proven, origin: compare.Bystander, harm: fault, cause: compare.Code, state: compare.Different},
 
+	// A neighbour has troubles of its own, so a mere suspicion stops nothing. A blocked queue may never give the proof.
+	{from: compare.Proven, origin: compare.Neighbor, harm: compare.Breakage, cause: compare.Code, state: compare.Worse},
+	{from: compare.Likely, origin: compare.Neighbor, harm: compare.Breakage, cause: compare.Code, consent: compare.Undeclared, state: compare.Undecided},
+	{from: compare.Suspect, origin: compare.Neighbor, state: compare.Note},
+
 	// Only a proven fault without another cause convicts the code.
 	{from: compare.Proven, harm: fault, cause: compare.Code, consent: compare.Undeclared | compare.Accepted, state: compare.Worse},
 
