@@ -85,7 +85,8 @@ func (w *world) sendRequests(ctx context.Context, rateNow func() float64, isExpo
 		}
 		pause.For(ctx, w.random.between(0, time.Duration(2*float64(time.Second)/rate)))
 		if p := b.pick(); p != nil {
-			r := &request{isExport: isExport}
+			r := &request{isExport: isExport, isHard: w.random.happens(w.Hard)}
+			r.isTooHard = r.isHard && w.random.happens(hardErrors)
 			w.tasks.Go(func() { w.judge.onResponse(r, p.sendRequest(transport, r)) })
 		}
 	}

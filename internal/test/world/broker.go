@@ -36,6 +36,7 @@ type message struct {
 	topic, tag string
 	sender     *program
 	stamp      mq.Stamp
+	payload    *payload // nil outside of a neighbourhood
 	sentAt     time.Duration
 	deliveries map[string]deliveries // by base group
 }
@@ -112,10 +113,7 @@ func (b *broker) start(p *process) error {
 			}
 			for _, send := range code.sends {
 				topic, tag, _ := strings.Cut(send, "/")
-				trail := tracing.FromContext(ctx)
-				trail.RecordSend(topic)
-				census.Of(p.Client().Process()).Add(census.SentTopics, topic)
-				m := &message{topic: topic, tag: tag, sender: code, stamp: follower.History().Stamp(strings.Clone(trail.Text()))} // a copy, so that the ledger holds no memory of the process
+				m := &message{topic: topic, tag: tag, sender: code, stamp: p.stamp(ctx, follower, topic)}
 				if b.world.Delay > 0 {
 					time.AfterFunc(b.world.Delay, func() { b.send(m) })
 				} else {
@@ -130,6 +128,14 @@ func (b *broker) start(p *process) error {
 		}
 	}
 	return nil
+}
+
+// stamp does what an adapter does before it sends a message, and returns the stamp of that message.
+func (p *process) stamp(ctx context.Context, follower *mq.Follower, topic string) mq.Stamp {
+	trail := tracing.FromContext(ctx)
+	trail.RecordSend(topic)
+	census.Of(p.Client().Process()).Add(census.SentTopics, topic)
+	return follower.History().Stamp(strings.Clone(trail.Text())) // a copy, so that the ledger holds no memory of the process
 }
 
 func (b *broker) send(m *message) {

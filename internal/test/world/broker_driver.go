@@ -2,7 +2,6 @@ package world
 
 import (
 	"context"
-	"net/http"
 	"slices"
 	"strings"
 	"sync"
@@ -10,6 +9,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/wait/pause"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/sdk"
+	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
 const (
@@ -138,14 +138,20 @@ func (m *member) consume(q *queue, msg *message) {
 		withLock(&m.broker.mu, func() { q.unconfirmed-- })
 		return
 	}
-	p, client := m.process, m.process.Client()
+	p := m.process
 	cancelRedelivery := context.AfterFunc(m.connected, func() { q.messages <- msg })
-	ctx, trail := p.Tracer().ReceiveDirect(context.Background(), mq.ServingText(client.Rules(), client.Identity().Caller(), msg.stamp.Text))
+	ctx, trail := p.receive(msg.stamp)
 	delivery := mq.Delivery{Topic: msg.topic, Messages: 1, Decisions: msg.stamp.Text, StoredAt: p.world.appliedAt.Add(msg.sentAt), IsRetry: m.broker.recordDelivery(m, msg)}
-	isHandled := m.Handle(ctx, trail, delivery, func(context.Context) bool { return p.work("message", nil) == http.StatusOK })
+	isHandled := m.Handle(ctx, trail, delivery, func(context.Context) bool { return p.handleMessage(msg.payload) })
 	if cancelRedelivery() {
 		m.broker.recordResult(m, q, msg, isHandled)
 	}
+}
+
+// receive continues the request of a message, as an adapter does.
+func (p *process) receive(s mq.Stamp) (context.Context, *tracing.Trail) {
+	client := p.Client()
+	return p.Tracer().ReceiveDirect(context.Background(), mq.ServingText(client.Rules(), client.Identity().Caller(), s.Text))
 }
 
 func (s session) Leave(ctx context.Context) error {

@@ -30,6 +30,9 @@ const (
 var allServices = []string{"order", "stock", "pay"}
 
 func (s *Story) services() []string {
+	if s.hasNeighborhood() {
+		return s.neighborhoodServices()
+	}
 	if s.Shop != nil {
 		return slices.Clone(s.Shop.names)
 	}
@@ -49,6 +52,9 @@ func (s *Story) lastService() string {
 
 // calleesOf returns the services that a service calls, side by side.
 func (s *Story) calleesOf(service string) []string {
+	if s.hasNeighborhood() {
+		return s.calleesInNeighborhood(service)
+	}
 	if s.Shop != nil {
 		return s.Shop.calleesOf(service)
 	}
@@ -71,6 +77,7 @@ func (s *Story) calleesOf(service string) []string {
 // request is the judge's record of a user's request.
 type request struct {
 	isExport          bool // it takes the slow route of order
+	isHard, isTooHard bool // see [Story.Hard]; stock fails a request that is too hard
 	isHarmed          atomic.Bool
 	hasClientLeft     bool // set before the judge gets the response
 	hasExternalCaller atomic.Bool
@@ -105,6 +112,8 @@ func (r *request) youngestCallerStart() time.Time {
 type call struct {
 	*request
 	service    string
+	path       string // "": the usual operation of the service
+	fault      string // the kind of the caller's bad code, in a neighbourhood
 	id         string
 	receiver   atomic.Pointer[process]
 	executor   atomic.Pointer[process] // it differs from the receiver after a hop
@@ -176,7 +185,7 @@ func (p *process) handleCall(ctx context.Context, id string) int {
 	c := p.world.findCall(id)
 	c.executor.Store(p)
 	c.executions.Add(1)
-	if p.host.color != sdk.Neutral && !p.hasServed.Swap(true) {
+	if p.host.color != sdk.Neutral && !p.hasServed.Swap(true) && (!p.world.hasNeighborhood() || p.host.service == changedService) {
 		p.world.reach("serve-" + p.code())
 	}
 	if status := p.work("call", c.request); status == statusClientLeft {
@@ -184,6 +193,9 @@ func (p *process) handleCall(ctx context.Context, id string) int {
 		return status
 	} else if status != http.StatusOK {
 		return status
+	}
+	if p.world.hasNeighborhood() {
+		return p.handleInNeighborhood(ctx, c)
 	}
 	for _, f := range p.onCall {
 		f(ctx)

@@ -82,11 +82,11 @@ func (p *process) work(kind string, r *request) int {
 		Elapsed: w.elapsed(), Uptime: time.Since(p.startedAt), Usual: w.random.between(2*ms, 20*ms), Random: w.random.fraction(),
 	}
 	capacity := 0.0
-	if h.service == allServices[0] {
+	if h.service == w.limitedService() {
 		capacity = w.Capacity
-		if r != nil && r.isExport {
-			c.Usual += exportTime
-		}
+	}
+	if h.service == allServices[0] && r != nil && r.isExport {
+		c.Usual += exportTime
 	}
 	effect := Effect{Status: http.StatusServiceUnavailable, IsHarmful: true}
 	onHarm := w.judge.onOverload
@@ -100,6 +100,14 @@ func (p *process) work(kind string, r *request) int {
 		return http.StatusInternalServerError
 	}
 	return cmp.Or(effect.Status, http.StatusOK)
+}
+
+// limitedService returns the service that has [Story.Capacity].
+func (s *Story) limitedService() string {
+	if s.hasNeighborhood() {
+		return calleeService
+	}
+	return allServices[0]
 }
 
 func (p *process) effectOf(c Call) Effect {

@@ -65,6 +65,9 @@ func (w *world) serveDeployment(out http.ResponseWriter, in *http.Request) error
 	if w.office != nil {
 		return w.office.deploy(ctx, d)
 	}
+	if w.hasNeighborhood() && d.Channel != channelName {
+		return w.deployNeighbor(ctx, d)
+	}
 	if w.Deploy == deployEarly {
 		ctx = w.ctx
 	}

@@ -75,6 +75,10 @@ func (s *Story) drawDifference(r *rand.Rand) {
 
 // addWorkloads adds the workloads of the story, with the one that its difference needs.
 func (w *world) addWorkloads() {
+	if w.hasNeighborhood() {
+		w.workloads = []workload{newConsumers(w)}
+		return
+	}
 	if needed := changes[w.Differs].work; needed != "" && !slices.Contains(w.Work, needed) {
 		w.Work = append(slices.Clip(w.Work), needed)
 	}

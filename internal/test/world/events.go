@@ -73,6 +73,10 @@ func eventKinds() map[string]eventKind {
 		"undo":   {happen: (*world).undo},
 		"spoil":  {happen: func(w *world, e Event) { w.spoiled.Store(e.Target) }},
 
+		// Only a neighbourhood has these.
+		"team-release": {isOrderly: true, happen: (*world).releaseNeighbor},
+		"team-bug":     {happen: func(w *world, e Event) { w.otherTeam.buggy.Store(e.Target) }},
+
 		"block-output": {isOrderly: true, happen: func(w *world, e Event) { w.disturbOutput(&w.outputFaults.blocks, e) }},
 		"break-output": {isOrderly: true, happen: func(w *world, e Event) { w.disturbOutput(&w.outputFaults.breaks, e) }},
 

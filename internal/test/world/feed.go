@@ -2,7 +2,6 @@ package world
 
 import (
 	"context"
-	"net/http"
 	"slices"
 	"sync"
 	"time"
@@ -10,6 +9,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/wait/pause"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/sdk"
+	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
 // The values of [Story.Feed].
@@ -27,6 +27,7 @@ const (
 )
 
 // feed is an ordered topic whose producer has no SDK. The processes of the last service divide its queues.
+// In a neighbourhood, order is the producer, and books is the consumer.
 type feed struct {
 	world        *world
 	handlingTime time.Duration
@@ -37,8 +38,15 @@ type feed struct {
 	hasReferred bool
 }
 
+// feedMessage has a stamp and a payload only in a neighbourhood.
+type feedMessage struct {
+	sentAt  time.Time
+	stamp   mq.Stamp
+	payload *payload
+}
+
 type feedQueue struct {
-	waiting    []time.Time // when each unhandled message was sent
+	waiting    []feedMessage
 	handled    int64
 	hasFailed  bool        // the first message waits for its retry
 	holder     *feedMember // has the lock
@@ -50,28 +58,40 @@ func newFeed(w *world) *feed {
 	if w.Feed == feedBacklog {
 		f.handlingTime = feedInterval - 15*ms
 		for age := time.Minute; age > 0; age -= feedInterval {
-			f.send(time.Now().Add(-age), 1)
+			f.sendToAllQueues(feedMessage{sentAt: time.Now().Add(-age)}, 1)
 		}
 	}
 	w.tasks.Go(func() {
 		for pause.For(w.ctx, w.random.between(feedInterval/2, 3*feedInterval/2)) {
-			f.send(time.Now(), 1)
+			f.sendToAllQueues(feedMessage{sentAt: time.Now()}, 1)
 		}
 	})
 	return f
 }
 
-// send adds messages to each queue.
-func (f *feed) send(at time.Time, count int) {
+// sendToOneQueue adds a message to a random queue.
+func (f *feed) sendToOneQueue(m feedMessage) {
+	q := &f.queues[int(f.world.random.fraction()*float64(len(f.queues)))]
+	withLock(&f.mu, func() { q.waiting = append(q.waiting, m) })
+}
+
+// sendToAllQueues adds copies of a message to each queue.
+func (f *feed) sendToAllQueues(m feedMessage, count int) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	for i := range f.queues {
-		f.queues[i].waiting = append(f.queues[i].waiting, slices.Repeat([]time.Time{at}, count)...)
+		f.queues[i].waiting = append(f.queues[i].waiting, slices.Repeat([]feedMessage{m}, count)...)
 	}
 }
 
 // sendBurst sends the usual messages of the event's duration at once.
-func (w *world) sendBurst(e Event) { w.feed.send(time.Now(), int(e.For/feedInterval)) }
+func (w *world) sendBurst(e Event) {
+	if w.hasNeighborhood() {
+		w.sendBatch(e.For)
+		return
+	}
+	w.feed.sendToAllQueues(feedMessage{sentAt: time.Now()}, int(e.For/feedInterval))
+}
 
 // oldestWait returns the age of the oldest message that is not handled.
 func (f *feed) oldestWait() (longest time.Duration) {
@@ -79,7 +99,7 @@ func (f *feed) oldestWait() (longest time.Duration) {
 	defer f.mu.Unlock()
 	for _, q := range f.queues {
 		if len(q.waiting) > 0 {
-			longest = max(longest, time.Since(q.waiting[0]))
+			longest = max(longest, time.Since(q.waiting[0].sentAt))
 		}
 	}
 	return longest
@@ -154,14 +174,16 @@ type feedMember struct {
 func (m *feedMember) read(id int) {
 	p := m.process
 	d := mq.Delivery{Topic: feedTopic, Messages: 1, IsOrdered: true, QueueID: id}
+	var msg feedMessage
 	handler := func(context.Context) bool {
 		isBlocked := id == 0 && m.world.badCode.Load().kindOn(p.host, p.code()) == "blocks"
-		return !isBlocked && !m.refer(id) && p.work("message", nil) == http.StatusOK && pause.For(p.ctx, m.presentHandlingTime())
+		return !isBlocked && !m.refer(id) && p.handleMessage(msg.payload) && pause.For(p.ctx, m.presentHandlingTime())
 	}
 	for m.fetching.Err() == nil {
 		isHandled := false
-		if d.StoredAt = m.lockQueue(id); !d.StoredAt.IsZero() {
-			ctx, trail := p.Tracer().StartIn(context.Background(), "", nil)
+		if msg = m.lockQueue(id); !msg.sentAt.IsZero() {
+			d.StoredAt = msg.sentAt
+			ctx, trail := m.begin(msg)
 			isHandled = m.Handle(ctx, trail, d, handler)
 			d.IsRetry = !isHandled
 			m.unlockQueue(id, isHandled)
@@ -170,6 +192,14 @@ func (m *feedMember) read(id int) {
 			pause.For(m.fetching, feedRetryDelay)
 		}
 	}
+}
+
+// begin continues the request of a message, or begins one if its producer has no SDK.
+func (m *feedMember) begin(msg feedMessage) (context.Context, *tracing.Trail) {
+	if msg.stamp.Text == "" {
+		return m.process.Tracer().StartIn(context.Background(), "", nil)
+	}
+	return m.process.receive(msg.stamp)
 }
 
 // refer passes the rare message to the old code, and reports whether it did.
@@ -193,8 +223,8 @@ func (m *feedMember) presentHandlingTime() time.Duration {
 	return m.handlingTime
 }
 
-// lockQueue returns the time of the first message, or zero if the member has nothing to do.
-func (m *feedMember) lockQueue(id int) time.Time {
+// lockQueue returns the first message, or zero if the member has nothing to do.
+func (m *feedMember) lockQueue(id int) feedMessage {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	q, members := &m.queues[id], m.liveMembers()
@@ -205,7 +235,7 @@ func (m *feedMember) lockQueue(id int) time.Time {
 	}
 	isStarved := id == 0 && m.world.badCode.Load().kindOn(m.process.host, m.process.code()) == "starves"
 	if isLocked || isStarved || len(q.waiting) == 0 || !isAssigned {
-		return time.Time{}
+		return feedMessage{}
 	}
 	q.holder = m
 	return q.waiting[0]

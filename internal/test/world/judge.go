@@ -110,7 +110,7 @@ func (j *judge) finish() Result {
 	w := j.world
 	j.checkNoGaps()
 	j.checkLedger()
-	if w.record.Load().State.Over() && !w.operator.hasLostPlan.Load() && w.Application == nil {
+	if w.record.Load().State.Over() && !w.operator.hasLostPlan.Load() && w.Application == nil && !w.hasNeighborhood() {
 		j.checkEnd()
 	}
 	return j.findings()

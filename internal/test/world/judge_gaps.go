@@ -18,6 +18,9 @@ func (j *judge) checkNoGaps() {
 		if strings.Contains(gap.Text.String(), "calls "+looseService+", whose processes have colours but no channel") {
 			continue // that service of a train really has none
 		}
+		if j.world.Neighbors == neighborsLoose && strings.Contains(gap.Text.String(), "whose processes have colours but no channel") {
+			continue
+		}
 		lacksSender := gap.Kind == string(census.PlainCallers) || gap.Kind == string(census.PlainProducers)
 		if !lacksSender || !j.hasSeenFault.Load() {
 			j.breaks(falseNotice, "%s", gap.Text)

@@ -189,7 +189,7 @@ func (j *judge) checkFinalVersions(state record.State) {
 func (w *world) combinationOf(p *process) string {
 	h := p.host
 	switch {
-	case w.office != nil: // a request may meet the old code of one channel and the new code of another
+	case w.office != nil, w.hasNeighborhood(): // a request may meet the old code of one channel and the new code of another
 		return ""
 	case w.Train == 0:
 		return p.code()
@@ -202,6 +202,9 @@ func (w *world) combinationOf(p *process) string {
 // isOutside reports whether a process does not follow the channel: it is a neighbour that has not learned that it has
 // joined, or its service has moved.
 func (w *world) isOutside(p *process) bool {
+	if w.hasNeighborhood() {
+		return w.Neighbors != neighborsInside && p.host.service != changedService
+	}
 	if w.Train == 0 {
 		return false
 	}

@@ -36,6 +36,9 @@ func (w *world) writePlan(version string) string {
 	if w.Application != nil {
 		deploy = append(deploy, w.Application.servicesField())
 	}
+	if w.hasNeighborhood() {
+		deploy = append(deploy, w.versionsField(map[string]string{changedService: version}))
+	}
 	if w.Deploy != deployNothing {
 		lines = append(lines, "deploy: {"+strings.Join(deploy, ", ")+"}")
 	}
@@ -71,7 +74,11 @@ func (s *Story) allowsWitness() bool { return !s.ForbidsWitness && s.Ramp != sho
 // setRule publishes the gray rule of [Story.Rule].
 func (w *world) setRule() {
 	color, percent, _ := strings.Cut(w.Rule, ":")
-	rule := fmt.Sprintf("entry: [{name: last-week, color: %s, when: [{chance: %s}]}]\n", color, percent)
+	condition := "chance: " + percent
+	if percent == "hard" {
+		condition = "attribute: " + strings.ToLower(hardHeader) + `, in: ["true"]`
+	}
+	rule := fmt.Sprintf("entry: [{name: last-week, color: %s, when: [{%s}]}]\n", color, condition)
 	if !w.command("gray", "set", channelName, w.writeFile("gray.yaml", rule)) {
 		w.judge.breaks(invalid, "the rule %q was refused", w.Rule)
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen"
+	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 )
@@ -34,6 +35,8 @@ type process struct {
 	callers map[string]caller       // by service
 	onCall  []func(context.Context) // workloads add what each call does
 	load    loadMeter
+
+	follower *mq.Follower // of order in a neighbourhood
 
 	dependencies dependencies // in an [Application]
 

@@ -1,6 +1,7 @@
 package world
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -49,6 +50,10 @@ func httpCaller(transport http.RoundTripper, host string) caller {
 		if c.takesSlowRoute() {
 			r.URL.Path = exportPath
 		}
+		r.URL.Path = cmp.Or(c.path, r.URL.Path)
+		if c.isHard {
+			r.Header.Set(hardHeader, "true")
+		}
 		res, err := transport.RoundTrip(r.WithContext(ctx))
 		if err != nil {
 			return false, err
@@ -68,6 +73,7 @@ func (p *process) newHTTPServer() *http.Server {
 	}
 	mux.HandleFunc("GET /"+p.host.service, handle)
 	mux.HandleFunc("GET "+exportPath, handle)
+	mux.HandleFunc("GET "+hintsPath, handle)
 	server := &http.Server{Addr: p.listenAddress(), Handler: mux} //nolint:gosec // each caller has a deadline
 	server.BaseContext = func(net.Listener) context.Context { return context.WithValue(context.Background(), processKey{}, p) }
 	return server

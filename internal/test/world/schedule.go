@@ -97,6 +97,7 @@ func (w *world) onPublish(dataID, content string) {
 		}
 		w.reachMomentsOfRules(before, ch)
 	default:
+		w.followOtherTeam(dataID, content)
 		return
 	}
 	w.reach(strconv.FormatInt(w.schedule.publishes.Add(1), 10))

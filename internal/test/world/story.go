@@ -20,7 +20,7 @@ type Story struct {
 	Entry     string        // outside, or inside: there are no gateways, and order is the entry and calls pay
 	Protocol  string        // between the services: http or grpc
 	Rate      float64       // requests a second
-	Capacity  float64       // calls a second above which a process of order fails; 0: no limit
+	Capacity  float64       // calls a second above which a process of order fails, or of stock with Neighbors; 0: no limit
 	Errors    float64       // percent of the calls of the last service that fail in all versions
 	Broken    float64       // the same for the old code alone
 	Loss      float64       // percent of the pushes of Nacos that are lost
@@ -44,11 +44,21 @@ type Story struct {
 	// DeclaresNothing means that the plan of a train does not declare its rare services as untried.
 	DeclaresNothing bool
 	// Rule is a gray rule that sends a percentage of the requests to a colour, such as green:80; "": none.
+	// With blue:hard, it sends the requests of [Story.Hard].
 	Rule string
 	// IgnoresQuestions is how long the operator does nothing while the gate asks.
 	IgnoresQuestions time.Duration
 	// Gate adds a job behind a job.Gate, and says where its gate is: before-lock, behind-lock or no-lock; "": none.
 	Gate string
+
+	// Neighbors selects the services of neighborhood.go, and says which channels they have: inside, loose or apart.
+	Neighbors string
+	// Change is a good change in how order uses its neighbours: optional, joins, retry or cache; "": none.
+	Change string
+	// Hard is the percent of the requests that are hard: stock fails some of them, however often it is called.
+	Hard float64
+	// Callees is a number of further services that order calls and can do without.
+	Callees int
 
 	// RunnerClock is how far the clock of all commands is ahead of the clocks in the reports.
 	RunnerClock time.Duration
@@ -148,6 +158,8 @@ func (s *Story) settings() []setting {
 		newSetting("undeclared", &s.DeclaresNothing, strconv.ParseBool),
 		newSetting("keep-aborted", &s.KeepsAborted, strconv.ParseBool), newSetting("pipeline", &s.Pipeline, strconv.ParseBool),
 		newSetting("rule", &s.Rule, word), newSetting("unanswered", &s.IgnoresQuestions, time.ParseDuration),
+		newSetting("neighbors", &s.Neighbors, word), newSetting("change", &s.Change, word),
+		newSetting("hard", &s.Hard, number), newSetting("callees", &s.Callees, strconv.Atoi),
 		{"work", strings.Join(s.Work, ","), func(text string) error { s.Work = strings.Split(text, ","); return nil }},
 	}
 }
@@ -198,8 +210,8 @@ func (s Story) validate() error {
 	if s.Deploy == deployNothing && s.Differs != "" {
 		problems = append(problems, errors.New("story: differs needs a deployment"))
 	}
-	problems = append(problems, checkOneOf("difference", s.Differs, sortedKeys(changes)), s.validateGuarded(), s.validateTrain(), s.validatePipeline())
-	if s.Feed != "" || s.hasEvent("burst") {
+	problems = append(problems, checkOneOf("difference", s.Differs, sortedKeys(changes)), s.validateGuarded(), s.validateTrain(), s.validatePipeline(), s.validateNeighborhood())
+	if s.Feed != "" || s.hasEvent("burst") && !s.hasNeighborhood() {
 		problems = append(problems, checkOneOf("feed", s.Feed, []string{feedSteady, feedBacklog, feedHeavy, feedRare}))
 	}
 	for _, name := range s.Work {
@@ -217,7 +229,7 @@ func (s Story) validate() error {
 			problems = append(problems, checkOneOf("colour of the zone", zoneColor(e.Target).String(), []string{"blue", "green"}))
 		}
 		if e.Kind == "bad" {
-			problems = append(problems, checkOneOf("bad code", parseBadCode(e.Target).kind, slices.Concat(badKinds, loadKinds, undoneKinds, faintKinds, leavingKinds)))
+			problems = append(problems, checkOneOf("bad code", parseBadCode(e.Target).kind, slices.Concat(badKinds, loadKinds, undoneKinds, faintKinds, leavingKinds, neighborKinds)))
 		}
 	}
 	return errors.Join(problems...)

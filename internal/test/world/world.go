@@ -13,7 +13,6 @@ import (
 	"io"
 	"math/rand/v2"
 	"os"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -69,6 +68,8 @@ type Result struct {
 
 	Jobs []Job // of a pipeline
 
+	OtherRecord *record.Record // of the event team-release; nil without one
+
 	Deployments []Deployment
 	FirstHarm   time.Duration // by the event bad; 0: never
 	Untold      time.Duration // the longest wait of work that bad code has stopped, before people were told
@@ -104,9 +105,10 @@ type world struct {
 	auditor   auditor
 	wishes    wishes
 	viewLog   viewLog
+	otherTeam otherTeam
 	workloads []workload
-	broker    *broker // nil without the workload messages
-	feed      *feed   // nil without [Story.Feed]
+	broker    *broker // nil without the workload messages or a neighbourhood
+	feed      *feed   // nil without [Story.Feed] or a neighbourhood
 	office    *office // nil except in a [Day]
 
 	outputFaults  outputFaults
@@ -117,6 +119,8 @@ type world struct {
 	rules         atomic.Pointer[sdk.Channel]
 	spoiled       atomic.Value // the target of the event spoil
 	badCode       atomic.Pointer[badCode]
+
+	hasCrashedCallee atomic.Bool // bad code of order has crashed stock
 }
 
 // workload is a kind of work in addition to calls.
@@ -194,10 +198,7 @@ func (w *world) run() Result {
 	end := w.begin()
 	w.startFleet()
 	time.Sleep(bootTime)
-	w.command("channel", "create", channelName, "--services", strings.Join(w.servicesOf(w.programOf(oldVersion)), ","))
-	if len(w.neighbors()) > 0 {
-		w.command("channel", "create", otherChannel, "--services", foreignService)
-	}
+	w.createChannels()
 	if w.Rule != "" {
 		w.setRule()
 	}
@@ -222,6 +223,9 @@ func (w *world) run() Result {
 		w.rollOut()
 	case w.Application != nil:
 		w.release()
+	case w.hasNeighborhood():
+		w.release()
+		w.countBlockedMessages()
 	case w.Repeats > 0:
 		footprints = w.releaseRepeatedly()
 	default:
@@ -237,7 +241,7 @@ func (w *world) run() Result {
 	stopLoad()
 	time.Sleep(coolDownTime)
 	result := w.judge.finish()
-	result.Footprints = footprints
+	result.Footprints, result.OtherRecord = footprints, w.otherTeam.record.Load()
 	withLock(&w.viewLog.mu, func() { result.Views, result.Chat = w.viewLog.views, w.viewLog.chat })
 	withLock(&w.auditor.mu, func() { result.Audit = w.auditor.result })
 	end()

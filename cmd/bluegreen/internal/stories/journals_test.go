@@ -16,7 +16,7 @@ import (
 var journalsFlag = flag.String("journals", "", "folder for the journals; of random stories, only those with a finding")
 
 // seriesFlags set the number of seeds of the tests that measure rates.
-var seriesFlags = []string{"aims", "n", "pushes", "runs", "trains"}
+var seriesFlags = []string{"aims", "n", "neighbors", "pushes", "runs", "trains"}
 
 // replayCommand returns the command that repeats the test with the flags of this run.
 func replayCommand(t *testing.T) string { return formatCommand(t.Name(), *seedFlag, flag.Value.String) }
