@@ -77,7 +77,7 @@ func (s *Story) calleesOf(service string) []string {
 // request is the judge's record of a user's request.
 type request struct {
 	isExport          bool // it takes the slow route of order
-	isHard, isTooHard bool // see [Story.Hard]; stock fails a request that is too hard
+	isHard, isTooHard bool // see [Story.Hard]; a request that is too hard fails
 	isHarmed          atomic.Bool
 	hasClientLeft     bool // set before the judge gets the response
 	hasExternalCaller atomic.Bool

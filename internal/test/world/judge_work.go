@@ -181,6 +181,9 @@ func (j *judge) checkSplit(share sdk.PerColor[int]) {
 
 // onRegistration checks that a process writes a record at its start, when it has the rules, and then once for each change.
 func (j *judge) onRegistration(l *link, record string) {
+	if j.world.otherTeam.record.Load() != nil { // the judge does not count the rule changes of that release
+		return
+	}
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	name, revision := l.path+" "+record, j.world.rules.Load().Revision

@@ -72,6 +72,7 @@ func (s *Story) validateNeighborhood() error {
 	}
 	return errors.Join(
 		checkOneOf("neighbors", s.Neighbors, []string{neighborsInside, neighborsLoose, neighborsApart}),
+		checkOneOf("hard-for", s.HardFor, []string{calleeService, sharedConsumer}),
 		checkOneOf("change", s.Change, []string{"", changeOptional, changeJoins, changeRetry, changeCache}))
 }
 

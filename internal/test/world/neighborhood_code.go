@@ -13,7 +13,7 @@ const (
 	hintsPath   = "/hints"
 	hintsErrors = 30
 
-	// hardHeader marks the hard requests for a gray rule. stock fails hardErrors percent of them, in each attempt.
+	// hardHeader marks the hard requests for a gray rule. Of these, hardErrors percent fail in each attempt.
 	hardHeader = "Hard"
 	hardErrors = 30
 
@@ -132,7 +132,7 @@ func (p *process) reserveStock(c *call) bool {
 		p.crash()
 		return false
 	}
-	return !c.isTooHard
+	return !c.isTooHard || w.HardFor != calleeService
 }
 
 // onHarmOfNeighbor counts a request whose call or message has failed in a neighbour, because of the new code.

@@ -32,8 +32,15 @@ func newConsumers(w *world) workload {
 	return consumers{w}
 }
 
-func (consumers) planLines(string) string { return "" }
-func (consumers) judgeEnd()               {}
+// planLines declares that a cache replaces most calls. Otherwise the gate asks about that.
+func (c consumers) planLines(string) string {
+	if c.world.Change != changeCache {
+		return ""
+	}
+	return "gates: [{name: health, health: {expect: [" + changedService + " calls " + calleeService + "]}}]"
+}
+
+func (consumers) judgeEnd() {}
 
 func (c consumers) start(p *process) error {
 	switch p.host.service {
@@ -76,6 +83,8 @@ func (p *process) handleMessage(m *payload) bool {
 		return pause.For(p.ctx, batchTime)
 	case m.isPoison:
 		w.judge.onHarmOfNeighbor(m.request)
+		return false
+	case m.request.isTooHard && w.HardFor == p.host.service:
 		return false
 	}
 	return !w.otherTeam.fails(p) && !w.random.happens(w.Errors)

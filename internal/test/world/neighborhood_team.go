@@ -24,10 +24,12 @@ func (t *otherTeam) fails(p *process) bool {
 	return t.buggy.Load() == p.host.service && p.version == newVersion && p.world.random.happens(bugPercent)
 }
 
-// releaseNeighbor begins the other team's release with the shortest plan. After an abort, it rolls back by itself.
+// releaseNeighbor begins the other team's release. Its new code has half of the requests for four minutes, so a fault
+// in it harms both colours of order. After an abort, that release rolls back by itself.
 func (w *world) releaseNeighbor(e Event) {
 	channel := teamChannel(e.Target)
-	plan := w.writeFile(channel+".yaml", fmt.Sprintf("apiVersion: bluegreen/v1\nchannel: %s\ndeploy: {url: http://%s/}\n", channel, deployHost))
+	const text = "apiVersion: bluegreen/v1\nchannel: %s\ndeploy: {url: http://%s/}\nramp: {steps: [50], hold: 4m}\n"
+	plan := w.writeFile(channel+".yaml", fmt.Sprintf(text, channel, deployHost))
 	w.startCommand("apply", plan, "--set", e.Target+"="+newVersion, "--release", e.Target+"-"+newVersion)
 }
 

@@ -55,8 +55,9 @@ type Story struct {
 	Neighbors string
 	// Change is a good change in how order uses its neighbours: optional, joins, retry or cache; "": none.
 	Change string
-	// Hard is the percent of the requests that are hard: stock fails some of them, however often it is called.
-	Hard float64
+	// Hard is the percent of the requests that are hard: HardFor fails some of them, however often it tries.
+	Hard    float64
+	HardFor string // stock or mail
 	// Callees is a number of further services that order calls and can do without.
 	Callees int
 
@@ -108,7 +109,7 @@ type Event struct {
 }
 
 func defaultStory() Story {
-	return Story{Services: 2, Processes: 2, Gateways: 1, Entry: entryOutside, Protocol: protocolHTTP, Rate: 10, Ramp: "short", Deploy: deployAtOnce}
+	return Story{Services: 2, Processes: 2, Gateways: 1, Entry: entryOutside, Protocol: protocolHTTP, Rate: 10, Ramp: "short", Deploy: deployAtOnce, HardFor: calleeService}
 }
 
 // setting is a field of a story as text.
@@ -159,7 +160,7 @@ func (s *Story) settings() []setting {
 		newSetting("keep-aborted", &s.KeepsAborted, strconv.ParseBool), newSetting("pipeline", &s.Pipeline, strconv.ParseBool),
 		newSetting("rule", &s.Rule, word), newSetting("unanswered", &s.IgnoresQuestions, time.ParseDuration),
 		newSetting("neighbors", &s.Neighbors, word), newSetting("change", &s.Change, word),
-		newSetting("hard", &s.Hard, number), newSetting("callees", &s.Callees, strconv.Atoi),
+		newSetting("hard", &s.Hard, number), newSetting("hard-for", &s.HardFor, word), newSetting("callees", &s.Callees, strconv.Atoi),
 		{"work", strings.Join(s.Work, ","), func(text string) error { s.Work = strings.Split(text, ","); return nil }},
 	}
 }

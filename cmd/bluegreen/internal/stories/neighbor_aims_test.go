@@ -60,8 +60,8 @@ type goodNeighborhood struct {
 	name    string
 	layouts []string
 	draw    func(r *rand.Rand) string
-	// costs is the number of usual releases that take as long to simulate. The row has that much fewer releases.
-	costs uint64
+	// stride is the distance between the seeds of the row. It is above 1 if a release takes long to simulate.
+	stride uint64
 }
 
 var (
@@ -77,7 +77,7 @@ func inRamp(r *rand.Rand) string { return fmt.Sprint("share-blue+", between(r, 0
 
 // otherRelease begins so that the other team's new code has a share during the ramp of order.
 func otherRelease(r *rand.Rand, service string) string {
-	return fmt.Sprintf("team-release:%s@start+%v", service, between(r, 2, 90))
+	return fmt.Sprintf("team-release:%s@start+%v", service, between(r, 2, 40))
 }
 
 var goodNeighborhoods = []goodNeighborhood{
@@ -102,7 +102,7 @@ var goodNeighborhoods = []goodNeighborhood{
 	{"a cache", allLayouts, always("change=cache errors=5"), 1},
 	{"a cache for easy requests", allLayouts, always("change=cache hard=10"), 1},
 	{"a gray rule", allLayouts, func(r *rand.Rand) string {
-		return "hard=10 rule=" + pick(r, "blue:hard", "blue:hard", "green:hard", "blue:30")
+		return "hard=10 rule=" + pick(r, "blue:hard hard-for=mail", "green:hard hard-for=mail", "blue:30")
 	}, 1},
 	{"a database comes and goes", allLayouts, func(r *rand.Rand) (story string) {
 		percent, at := pick(r, 30, 60, 100), between(r, 0, 60)
@@ -166,12 +166,15 @@ func measureGoodNeighborhoods(t *testing.T) {
 	for _, g := range goodNeighborhoods {
 		t.Run(g.name, func(t *testing.T) {
 			var row figures
-			for i := range (*neighborsFlag + g.costs - 1) / g.costs {
-				r := runNeighborhood(t, g.parse(t, *seedFlag+i), *seedFlag+i)
+			for seed := *seedFlag; seed < *seedFlag+*neighborsFlag; seed++ {
+				if (seed-1)%g.stride != 0 {
+					continue
+				}
+				r := runNeighborhood(t, g.parse(t, seed), seed)
 				row.add(r, timeUntilEnd(r))
 				all.add(r, timeUntilEnd(r))
 			}
-			fmt.Printf("%s: %v, median %v\n", t.Name(), row.ends, median(row.times).Round(time.Second))
+			fmt.Printf("%s: %v\n", t.Name(), row.ends)
 		})
 	}
 	fmt.Printf("%s: %v\n", t.Name(), all.ends)
