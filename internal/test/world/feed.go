@@ -182,7 +182,7 @@ func (m *feedMember) read(id int) {
 	for m.fetching.Err() == nil {
 		isHandled := false
 		if msg = m.lockQueue(id); !msg.sentAt.IsZero() {
-			d.StoredAt = msg.sentAt
+			d.StoredAt, d.Decisions = msg.sentAt, msg.stamp.Text
 			ctx, trail := m.begin(msg)
 			isHandled = m.Handle(ctx, trail, d, handler)
 			d.IsRetry = !isHandled
