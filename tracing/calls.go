@@ -42,9 +42,16 @@ func (t *Trail) EndAttempt(ctx context.Context, start *CallStart, d sdk.Decision
 	}
 	hasError := result.Failed || err != nil || outcome.ResultMark(result.Code, false).Kind != outcome.Answered
 	t.mu.Lock()
+	savedColor := t.calls.followFailure(start, service, d.Color, result.Failed)
 	t.calls.add(start, service, hasError)
 	t.mu.Unlock()
 	t.CountAttempt(ctx, d, service, result, err)
+	if savedColor == sdk.Neutral || t.isTester() {
+		return
+	}
+	if counts := t.counters.outcomes.Channel(d.Channel); counts != nil {
+		counts.CountSaved(outcome.Color(savedColor), service, uint32(t.seed))
+	}
 }
 
 // blames reports whether a cancelled attempt counts against its service.
@@ -72,6 +79,8 @@ type callNumber uint16
 type callLog struct {
 	ended, lastError callNumber
 	answers          [4]answer // of different services, the newest first
+	failedService    uint16    // the hash for the last failed attempt
+	failedColor      sdk.Color // of that attempt; neutral: there is none, or a retry has saved it
 }
 
 type answer struct {
@@ -82,6 +91,23 @@ type answer struct {
 var serviceSeed = maphash.MakeSeed()
 
 func hashService(name string) uint16 { return uint16(maphash.String(serviceSeed, name)) }
+
+// followFailure returns the colour of a failed attempt that this one has saved, or [sdk.Neutral]. An attempt saves one
+// of its own call, or one in the same service that had ended before its call began. Call it before [callLog.add].
+func (l *callLog) followFailure(start *CallStart, service string, color sdk.Color, hasFailed bool) (saved sdk.Color) {
+	if hasFailed {
+		l.failedService, l.failedColor = hashService(service), color
+		return sdk.Neutral
+	}
+	if l.failedColor == sdk.Neutral || l.failedService != hashService(service) {
+		return sdk.Neutral
+	}
+	if isConcurrent := l.ended-l.lastError < l.ended-start.lastFailed; isConcurrent {
+		return sdk.Neutral
+	}
+	saved, l.failedColor = l.failedColor, sdk.Neutral
+	return saved
+}
 
 func (l *callLog) add(start *CallStart, service string, hasError bool) {
 	l.ended++

@@ -87,7 +87,7 @@ func (t *Tracer) setAllDecisions(span trace.Span, trail *Trail) {
 	}
 	setDecision(span, d)
 	span.SetAttributes(AttrTrail.String(trail.Text()))
-	if d.Reason == sdk.Arrived && !trail.hasMisroutedEvent.Swap(true) {
+	if d.Reason == sdk.Arrived && trail.claimMisroutedEvent() {
 		span.AddEvent(EventMisrouted, trace.WithAttributes(AttrChannel.String(d.Channel), AttrColor.String(d.Color.String())))
 	}
 }
@@ -115,4 +115,12 @@ func annotateError(ctx context.Context, carrier string, err error) {
 	if span := trace.SpanFromContext(ctx); span.IsRecording() {
 		span.AddEvent(EventCarrierError, trace.WithAttributes(AttrCarrier.String(carrier), AttrReason.String(errorReason(err))))
 	}
+}
+
+// claimMisroutedEvent reports whether the request has had no [EventMisrouted] yet.
+func (t *Trail) claimMisroutedEvent() (isFirst bool) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	isFirst, t.hasMisroutedEvent = !t.hasMisroutedEvent, true
+	return isFirst
 }

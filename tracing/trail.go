@@ -28,28 +28,29 @@ type Trail struct {
 
 	response response // of an HTTP request; here, it needs no allocation
 
-	state             atomic.Pointer[trailState]
-	isStream          atomic.Bool // see Operation.IsStream
-	hasMisroutedEvent atomic.Bool // a span has got EventMisrouted
+	state    atomic.Pointer[trailState]
+	isStream atomic.Bool // see Operation.IsStream
 
-	mu             sync.Mutex // held by writers only
-	hasEnded       bool
-	hasFailed      bool
-	hasClientLeft  bool         // when the request ended
-	reportsFailure bool         // the process handles the request and reports its failure
-	kind           outcome.Kind // see SetOperation
-	hasLocalSpan   bool         // see recordSpan
-	trace          outcome.Trace
-	retainCount    int32
-	calls          callLog
-	operation      string
-	route          string
-	err            *error // see RecordError; a pointer keeps the trail small
-	marks          outcome.MarkSet
-	running        outcome.Running
-	activity       *sdk.Activity // counters of the open trail; nil: the trail is not open
-	strayChannels  []string      // channels in which the request counts as stray
-	changedAt      time.Duration // since processStart: the start of a timed request or else 0, and then its end
+	retainCount int32 // guarded by mu; here, it fills a gap
+
+	mu                sync.Mutex // held by writers only
+	hasMisroutedEvent bool       // a span has got EventMisrouted
+	hasEnded          bool
+	hasFailed         bool
+	hasClientLeft     bool         // when the request ended
+	reportsFailure    bool         // the process handles the request and reports its failure
+	kind              outcome.Kind // see SetOperation
+	hasLocalSpan      bool         // see recordSpan
+	trace             outcome.Trace
+	calls             callLog
+	operation         string
+	route             string
+	err               *error // see RecordError; a pointer keeps the trail small
+	marks             outcome.MarkSet
+	running           outcome.Running
+	activity          *sdk.Activity // counters of the open trail; nil: the trail is not open
+	strayChannels     []string      // channels in which the request counts as stray
+	changedAt         time.Duration // since processStart: the start of a timed request or else 0, and then its end
 
 	initialState    trailState // the first state and space for its decisions, to avoid allocations
 	inlineDecisions [maxInlineDecisions]sdk.Decision

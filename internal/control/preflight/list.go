@@ -113,6 +113,10 @@ var processChecks = []Check{{
 	Fault: "A process has an SDK before 0.10.0. This version reads its reports, but is not tested with it.", Remedy: "[Upgrade it to 0.10.0 first](upgrade.md#from-a-version-before-0100).",
 	WhyNot: "A release can still replace the process. `old-sdk` stops a release that would misread the reports.",
 }, {
+	Code: "unknown-neighbour", Find: eachChannel(findUnknownNeighbors), Effects: Effects{Plan: Warn},
+	Fault: "A [neighbour](teams.md#harm-to-neighbours) has an SDK before 0.11.0, so the gate cannot see whether the new code harms it.", Remedy: "Upgrade its SDK.",
+	WhyNot: "Only a plan says which services change. The gate still judges the services of the channel.",
+}, {
 	Code: "too-few-processes", Find: eachFleet(findTooFewProcesses), Effects: Effects{Lint: Warn, Plan: Wait, Begin: Wait, Back: Warn}, WaivedBy: Forced | ActivatesAnotherTime,
 	Fault: "A colour of a service has no process, or fewer than `replicas`.", Remedy: "Start the processes, or correct the name of the service.",
 	WhyNot: "In an active channel, each wait lists it as the blocker `short`.",

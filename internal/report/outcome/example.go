@@ -158,6 +158,11 @@ func (c *Channel) CountAttempt(r *Request) {
 	}
 }
 
+// CountSaved counts an earlier [Attempt] of a request as [Saved].
+func (c *Channel) CountSaved(color Color, service string, seed uint32) {
+	c.Count(Key{Saved, color, service}, seed, true, Untimed)
+}
+
 // failureMark returns the most precise mark of a failed request.
 func (r *Request) failureMark() Mark {
 	if r.Cause != "" {

@@ -49,6 +49,10 @@ const (
 	midwayEntry
 	midwayAttempt
 
+	// Saved is a failed [Attempt] after which another attempt of its request has succeeded in the same service. It always
+	// counts as failed.
+	Saved
+
 	kindCount
 )
 
@@ -77,6 +81,8 @@ var meanings = [kindCount]meaning{
 	midwayCall:    {work: Call, role: cutAnswers, scope: WithMidway},
 	midwayEntry:   {work: Entry, role: cutAnswers, scope: WithMidway},
 	midwayAttempt: {work: Attempt, role: cutAnswers, scope: WithMidway},
+
+	Saved: {work: Attempt, role: excuses},
 }
 
 type meaning struct {
@@ -100,6 +106,9 @@ const (
 	events
 	// The role blamedEvents is like events, but adds a failure for each event.
 	blamedEvents
+	// The role excuses marks failures that users have not met. Only the baseline takes them back; the brake and the verdict
+	// ignore them. So a process that does not count them compares fairly with one that does.
+	excuses
 )
 
 // Scope is a set of kinds. Each scope includes the smaller ones, and the zero Scope has the six basic kinds. Both sides
@@ -151,7 +160,7 @@ func (k Kind) IsEvent() bool { return k.meaning().role == events || k.IsBlamed()
 func (k Kind) IsBlamed() bool { return k.meaning().role == blamedEvents }
 
 // HasEffect reports whether k changes the sum of its work.
-func (k Kind) HasEffect() bool { return k.meaning().role != events }
+func (k Kind) HasEffect() bool { return k.meaning().role != events && k.meaning().role != excuses }
 
 // Measure returns the name of an event's test in the verdict, or "" for other kinds.
 func (k Kind) Measure() string { return k.meaning().measure }

@@ -4,6 +4,7 @@
 package fleetsim
 
 import (
+	"encoding/json"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -35,6 +36,8 @@ type Process struct {
 	Heap int64
 	// ClockSkew is the error of its clock.
 	ClockSkew time.Duration
+	// Sections are those of its reports.
+	Sections map[string][]json.RawMessage
 
 	fleet        *Fleet
 	recorder     outcome.Recorder
@@ -162,6 +165,12 @@ func (p *Process) Handle(r outcome.Request, marks ...outcome.Mark) {
 	p.Counts().CountRequest(&r)
 }
 
+// HandleForSender counts work that has ended by the colour that it has carried, as a neighbour does.
+func (p *Process) HandleForSender(r outcome.Request) {
+	r.Took = outcome.Untimed
+	p.recorder.AsNeighbor(p.fleet.Channel.Name).CountForSender(&r, p.fleet.Channel.Revision)
+}
+
 // Counts returns the counters of the channel.
 func (p *Process) Counts() *outcome.Channel { return p.recorder.Channel(p.fleet.Channel.Name) }
 
@@ -171,7 +180,9 @@ func (p *Process) sampleOutcomes() {
 	for _, color := range sdk.Colors {
 		r.IsOut[color], r.Share[color] = ch.StageOf(color) == sdk.Out, ch.Share.Of(color)
 	}
-	p.recorder.Sample(p.fleet.Now.Add(p.ClockSkew), []outcome.Release{r})
+	asNeighbor := r
+	asNeighbor.Role, asNeighbor.IsMember = outcome.NeighborWork, false
+	p.recorder.Sample(p.fleet.Now.Add(p.ClockSkew), []outcome.Release{r, asNeighbor})
 }
 
 func (p *Process) updateReport() {
@@ -181,10 +192,14 @@ func (p *Process) updateReport() {
 		of.Totals = p.Counts().TotalsText(now, p.Heap, 0)
 		of.Outcomes = p.Counts().Text(now, ReportInterval)
 	}
+	if counts := p.recorder.AsNeighbor(ch.Name); counts.HasCounts() {
+		of.NeighborTotals = counts.TotalsText(now, 0, 0)
+		of.NeighborOutcomes = counts.Text(now, ReportInterval)
+	}
 	if p.LacksMidway {
 		history, _ := outcome.Parse(of.Outcomes)
 		history.LaterScopes = 0
 		of.Outcomes = history.Text()
 	}
-	p.report = sdk.Report{Identity: p.Identity, Seq: p.report.Seq + 1, At: now, Origin: sdk.FromSource, Channels: []sdk.ChannelReport{of}}
+	p.report = sdk.Report{Identity: p.Identity, Seq: p.report.Seq + 1, At: now, Origin: sdk.FromSource, Channels: []sdk.ChannelReport{of}, Sections: p.Sections}
 }

@@ -16,7 +16,22 @@ func Outcomes(t testing.TB, client *sdk.Client, channel string) string {
 	t.Helper()
 	report := client.State()
 	of, _ := report.Of(channel)
-	h, err := outcome.Parse(of.Outcomes)
+	return describeHistory(t, channel, of.Outcomes)
+}
+
+// NeighborOutcomes is like [Outcomes] for the work that a client has counted by the colour of its sender.
+func NeighborOutcomes(t testing.TB, client *sdk.Client, channel string) string {
+	t.Helper()
+	report := client.State()
+	if of, _ := report.Of(channel); of.NeighborOutcomes != "" {
+		return describeHistory(t, channel, of.NeighborOutcomes)
+	}
+	return ""
+}
+
+func describeHistory(t testing.TB, channel, text string) string {
+	t.Helper()
+	h, err := outcome.Parse(text)
 	if err != nil {
 		t.Fatalf("outcomes of %s: %v", channel, err)
 	}
@@ -35,7 +50,7 @@ func Outcomes(t testing.TB, client *sdk.Client, channel string) string {
 
 var kindNames = map[outcome.Kind]string{
 	outcome.Call: "call", outcome.Entry: "entry", outcome.Message: "message", outcome.Job: "job", outcome.Attempt: "attempt", outcome.Log: "log",
-	outcome.Left: "left", outcome.Canceled: "canceled", outcome.Retracted: "retracted",
+	outcome.Left: "left", outcome.Canceled: "canceled", outcome.Retracted: "retracted", outcome.Saved: "saved",
 }
 
 func prefixOf(k outcome.Kind) string {

@@ -7,7 +7,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/test/replay"
 	"github.com/bluegreen-go/bluegreen/internal/test/world"
 )
@@ -41,11 +40,6 @@ var knownFaults = []knownFault{
 		name: "small half that already fails", story: "processes=1 rate=10 capacity=7 errors=14 unattended=true",
 		promise: "a half that is too small kept its load",
 		fault:   "a service that fails 30 % in the baseline may fail about 40 % in the load test",
-	},
-	{
-		name: "scale-in in a second outage", story: scaleInDuringOutage,
-		missesAim: func(r world.Result) bool { return r.Record.State.Status != record.Completed },
-		fault:     "attempts to connect to a stopped host count as harm although no request fails, so the operator rolls back",
 	},
 	{
 		name: "ticker in a long drain", story: "ramp=quick work=receipts,workers",

@@ -102,13 +102,11 @@ func (tt namedStory) check(t *testing.T) {
 	}
 }
 
-const scaleInDuringOutage = "ramp=quick services=1 rate=4 flap:order-green-0/1m@deploy-blue scale-in:order-green@deploy-blue+20s"
-
-// The release should complete too; see [knownFaults].
-func TestScaleInDuringASecondOutageFailsNoRequest(t *testing.T) {
-	r := tell(t, parse(t, scaleInDuringOutage), 1)
-	if _, hasCome := r.Moments["deploy-blue"]; !hasCome || r.Failed > 0 {
-		t.Errorf("got %d failed requests and a deployment: %t, want none and true", r.Failed, hasCome)
+// Attempts to connect to the stopped host fail, and their retries succeed.
+func TestScaleInDuringASecondOutageIsNoHarm(t *testing.T) {
+	r := tell(t, parse(t, "ramp=quick services=1 rate=4 flap:order-green-0/1m@deploy-blue scale-in:order-green@deploy-blue+20s"), 1)
+	if got := r.Record.State.Status; got != record.Completed || r.Failed > 0 {
+		t.Errorf("got the status %s and %d failed requests, want completed and none", got, r.Failed)
 	}
 }
 

@@ -136,6 +136,7 @@ func (s *series) sumColumns(color sdk.Color, scope outcome.Scope) slotCounts {
 	}
 	add(true)
 	for slot, counts := range sum {
+		counts.Failed -= s.of(outcome.Saved, color)[slot].Failed // users have not met these failures
 		if counts.Clamp(); counts.Ended == 0 {
 			delete(sum, slot)
 		} else {

@@ -24,7 +24,7 @@ func TestTableForAllSignals(t *testing.T) {
 				for b := present; b <= otherPast; b *= 2 {
 					for level := compare.Weak; level <= compare.Proven; level++ {
 						s := newSignal(level, harm, cause, consent, b)
-						for ; s.Origin <= compare.Bystander; s.Origin *= 2 {
+						for ; s.Origin <= compare.Neighbor; s.Origin *= 2 {
 							used[slices.IndexFunc(table, func(r rule) bool { return r.matches(&s, b) })] = true
 							checkInvariants(t, s)
 						}
@@ -48,14 +48,16 @@ func checkInvariants(t *testing.T, s compare.Signal) {
 	weakerState, _ := applyTable(&weaker, true)
 	_, retestWithoutRunner := applyTable(&s, false)
 	for name, holds := range map[string]bool{
-		"only weak signals are ignored":        (state == compare.Ignored) == (s.Level == compare.Weak),
-		"a conviction needs proof":             state != compare.Worse || s.Level == compare.Proven,
-		"another cause prevents a conviction":  state != compare.Worse || s.Cause == compare.Code,
-		"a bystander convicts no code":         state != compare.Worse || s.Origin == compare.Release,
-		"no question is repeated":              state != compare.Different || s.Consent == compare.Undeclared,
-		"only the past needs a retest":         retest == 0 || s.IsAgainstPast,
-		"a retest needs a runner":              retestWithoutRunner == 0,
-		"more evidence never lowers the state": weakerState <= state,
+		"only weak signals are ignored":            (state == compare.Ignored) == (s.Level == compare.Weak),
+		"a conviction needs proof":                 state != compare.Worse || s.Level == compare.Proven,
+		"another cause prevents a conviction":      state != compare.Worse || s.Cause == compare.Code,
+		"a bystander convicts no code":             state != compare.Worse || s.Origin != compare.Bystander,
+		"a neighbour asks no question":             state != compare.Different || s.Origin != compare.Neighbor,
+		"only a neighbour's breakage stops a step": state <= compare.Note || s.Origin != compare.Neighbor || s.Harm == compare.Breakage && s.Level >= compare.Likely,
+		"no question is repeated":                  state != compare.Different || s.Consent == compare.Undeclared,
+		"only the past needs a retest":             retest == 0 || s.IsAgainstPast,
+		"a retest needs a runner":                  retestWithoutRunner == 0,
+		"more evidence never lowers the state":     weakerState <= state,
 	} {
 		if !holds {
 			t.Errorf("%s: got the state %d for %+v", name, state, s)
