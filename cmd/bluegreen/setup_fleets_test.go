@@ -78,6 +78,11 @@ var faultyFleets = map[string]faultyFleet{
 	"unsupported-sdk": {plant: func(f *testFleet) {
 		f.edit("payment", func(r *sdk.Report) { r.SDK, r.FollowsReporting = "", true })
 	}},
+	"unknown-neighbour": {plant: func(f *testFleet) {
+		f.start("stock", sdk.Neutral, "v1")
+		f.report("order", inventory.Section, `{"references":["stock"]}`)
+		f.edit("stock", func(r *sdk.Report) { r.SDK = "0.10.0" })
+	}},
 	"too-few-processes":   {blocker: "payment/green short", plant: func(f *testFleet) { f.Stop("boot3") }},
 	"uncoloured-new-code": {needsRelease: true, plant: func(f *testFleet) { f.start("order", sdk.Neutral, "v2") }},
 	"uncoloured":          {plant: func(f *testFleet) { f.start("order", sdk.Neutral, "v1") }},

@@ -18,7 +18,7 @@ func (f Finding) Message() message.Message {
 	subject := strings.TrimSpace(f.Service + " " + f.Operation)
 	text := textFinding.New(subject, f.describeFigures())
 	if f.NeighborOf != "" {
-		text = textOfNeighbor.New(subject, f.NeighborOf, f.describeFigures())
+		text = textOfNeighbor.New(outcome.InAnyGroup(subject), f.NeighborOf, f.describeFigures())
 	}
 	if f.IsBrokenInBoth() {
 		text = textBrokenInBoth.New(text)

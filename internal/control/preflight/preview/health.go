@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/bluegreen-go/bluegreen/internal/control/fleet/reporting"
 	"github.com/bluegreen-go/bluegreen/internal/control/plan"
 	"github.com/bluegreen-go/bluegreen/internal/control/verdict"
 	"github.com/bluegreen-go/bluegreen/internal/input/value"
@@ -21,7 +22,7 @@ func forecastFaultDetection(p *plan.Plan, e Estate) (detects message.Message, fo
 		return detects, nil
 	}
 	for _, service := range sortedKeys(h.Services) {
-		if !e.Channel().Has(service) {
+		if !e.Channel().Has(service) && !slices.Contains(reporting.ReadReach(e.Reports).From(e.Channel().Services...), service) {
 			found = append(found, newRisk("gates", riskToleranceForUnknownService.New(service), remedyCheckServiceName.New()))
 		}
 	}
