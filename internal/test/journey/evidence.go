@@ -109,7 +109,7 @@ func (e *evidence) unfinished() error {
 	var messages, runs []string
 	handled := e.byWork(script.Handled)
 	for work, lines := range e.byWork(script.Sent) {
-		if handled[work] == nil {
+		if handled[work] == nil && work > script.GarbledWork {
 			messages = append(messages, fmt.Sprintf("%d, sent at %s", work, lines[0].At.Format(time.StampMilli)))
 		}
 	}

@@ -29,6 +29,7 @@ func Rows() []Row {
 		wiringRows(),
 		backgroundRows(),
 		trainRows(),
+		neighborRows(),
 		[]Row{bystanderRow(), rehearsalRow(), previewRow(), teamsRow()},
 	)
 }

@@ -38,6 +38,7 @@ const (
 	Rejects           Fault = "rejects"              // answers HTTP requests with 401
 	Declines          Fault = "declines"             // answers as usual, and reports a bad business outcome
 	SkipsCall         Fault = "skips a call"         // answers without calling the next service
+	Garbles           Fault = "garbles"              // gives the next service [GarbledWork], and answers without its result
 	BreaksRareRoute   Fault = "breaks a rare route"  // fails the route of every 50th request
 	Slow              Fault = "slow"                 // takes 100 ms longer
 	HasCapacity       Fault = "has a capacity"       // fails above [Capacity]
@@ -50,6 +51,9 @@ const (
 	SellsOutAndPanics Fault = "sells out and panics" // also panics in another 10 %
 	AddsFailingGroup  Fault = "adds a failing group" // starts with one more consumer group, which fails every message
 )
+
+// GarbledWork is the highest number of work that fails in each service.
+const GarbledWork = -1000
 
 // Capacity is the number of requests a second for [HasCapacity]: 70 % of those that clients usually send.
 const Capacity = 14

@@ -128,13 +128,17 @@ func (p *process) work(ctx context.Context, work int64) (string, error) {
 		bluegreen.Route(ctx, "/checkout")
 	}
 	time.Sleep(p.warmth.delay(fault))
-	if spoils(fault, work) || fault == script.HasCapacity && !capacity.Allow() {
+	if work <= script.GarbledWork || spoils(fault, work) || fault == script.HasCapacity && !capacity.Allow() {
 		p.record(script.Spoiled, work)
 		return "", misbehave(fault, work)
 	}
 	path := p.Name + "/" + p.version + p.settingsName()
 	endsHere := p.next == nil || work%max(1, p.Next.GetsEvery) != 0
 	if endsHere || fault == script.SkipsCall {
+		return path, nil
+	}
+	if fault == script.Garbles {
+		_, _ = p.next(ctx, script.GarbledWork-work)
 		return path, nil
 	}
 	rest, err := p.next(ctx, work)
