@@ -129,6 +129,29 @@ func TestOtherDifferencesOfANeighborHoldNoStep(t *testing.T) {
 	}
 }
 
+// A gray rule sends a tenth of the users to blue. Their calls have always failed, or fail only with the new code.
+func TestGrayRuleThatMovesFailuresConvictsNoCode(t *testing.T) {
+	for _, hasAlwaysFailed := range []bool{true, false} {
+		for seed := range uint64(10) {
+			n := newNeighborhood(seed, "stock")
+			n.Channel.Entry = []sdk.EntryRule{{Name: "large-tenants", Color: blue}}
+			worst, _ := n.ramp(t, func(n *neighborhood, color sdk.Color, seed uint32) {
+				switch isSelected := seed%10 == 0; {
+				case !isSelected:
+					n.call("Reserve", color, seed, 0)
+				case n.Channel.Share.Blue > 0:
+					n.call("Reserve", blue, seed, 1)
+				case hasAlwaysFailed:
+					n.call("Reserve", color, seed, 1)
+				}
+			})
+			if hasAlwaysFailed && len(worst.Findings) > 0 || !hasAlwaysFailed && worst.State != Worse {
+				t.Errorf("seed %d: got %q, want a conviction: %t", seed, worst, !hasAlwaysFailed)
+			}
+		}
+	}
+}
+
 // One message can prove nothing, but the release must not complete while it blocks the queue.
 func TestMessageOfTheNewCodeThatBlocksAQueueHoldsTheStep(t *testing.T) {
 	for seed := range uint64(10) {

@@ -8,6 +8,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/control/verdict/reference"
 	"github.com/bluegreen-go/bluegreen/internal/control/verdict/stats"
 	"github.com/bluegreen-go/bluegreen/internal/report/outcome"
+	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 // RunForNeighbors tests the work that neighbours have done for each colour. in.Fleet has their counts, and own is the
@@ -32,7 +33,13 @@ func RunForNeighbors(in Input, own *aggregate.Fleet, ownResult *Result) Result {
 	r, budget, newPerOld := Result{Series: map[string][]*Series{}}, BudgetOf(in.Settings), newPerOldRequest(own)
 	for _, t := range services {
 		threshold := budget.TallyThreshold(tallyTests)
-		for _, s := range slices.Concat(t.testSeries(budget.SequentialThreshold(sequentialTests)), t.testTotals(threshold), t.findBlockedQueues(threshold)) {
+		signals := slices.Concat(t.testSeries(budget.SequentialThreshold(sequentialTests)), t.testTotals(threshold))
+		for i := range signals {
+			if selectsUsers(own.Channel) && !t.hasMoreFailuresInAll(signals[i].Operation, threshold) {
+				signals[i].Harm = Change
+			}
+		}
+		for _, s := range append(signals, t.findBlockedQueues(threshold)...) {
 			if !t.failsPlainlyMore(&s, newPerOld) {
 				s.Harm = Change
 			}
@@ -92,6 +99,20 @@ func newPerOldRequest(f *aggregate.Fleet) float64 {
 		}
 	}
 	return float64(is) / float64(max(1, was))
+}
+
+// selectsUsers reports whether the colours of a channel may get different kinds of users.
+func selectsUsers(ch *sdk.Channel) bool {
+	return len(ch.Entry) > 0 || len(ch.Rings) > 0 || ch.Key != ""
+}
+
+// hasMoreFailuresInAll reports whether an operation fails more often than in the earlier steps, for both colours together.
+// Otherwise a gray rule may only have moved the users whose work has always failed.
+func (t *serviceTests) hasMoreFailuresInAll(operation string, threshold float64) bool {
+	return slices.ContainsFunc(t.Operations, func(o *aggregate.Operation) bool {
+		is, was := aggregate.CountFailures(&o.New), aggregate.CountFailures(&o.Old)
+		return o.Operation == operation && is.Step().Plus(was.Step()).EvidenceAgainst(is.Earlier.Plus(was.Earlier)) >= threshold
+	})
 }
 
 // failsPlainlyMore reports whether a signal has [plainRate] more failures. The calls that the new code saves count as
