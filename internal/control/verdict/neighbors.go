@@ -26,9 +26,7 @@ func (t *Trial) judgeNeighbors(own *aggregate.Fleet, tests *compare.Result) (v n
 	if v.counts = counts.ReadNeighbors(t.Channel.Name, t.Reports, t.Neighbors); len(v.counts.Processes) == 0 {
 		return v
 	}
-	outside := *t.Channel
-	outside.Services, outside.WorkRamp = nil, nil // in these counts, the colour of a process means nothing
-	fleet := aggregate.Read(&outside, own.New, v.counts, t.Now, t.neighborHistories)
+	fleet := own.ReadNeighbors(v.counts, t.neighborHistories)
 	references := reference.NewChooser(fleet, t.shares).Without(t.Overload.From, t.Overload.Until)
 	result := compare.RunForNeighbors(compare.Input{Fleet: fleet, References: references, Settings: t.Settings}, own, tests)
 	signals := slices.DeleteFunc(t.explainSignals(fleet, &result), func(s compare.Signal) bool {

@@ -161,3 +161,18 @@ func TestMessageOfTheNewCodeThatBlocksAQueueHoldsTheStep(t *testing.T) {
 		}
 	}
 }
+
+func TestLateReportOfANeighborDoesNotConvictAFix(t *testing.T) {
+	n := newNeighborhood(1, "stock")
+	if h, _ := n.ramp(t, failsOnBlue("Reserve", 1, 0)); h.State != Worse {
+		t.Fatalf("got %q, want a conviction of the first version", h)
+	}
+	n.Publish(func(ch *sdk.Channel) { ch.Share, ch.Stage.Blue = sdk.PerColor[int]{Green: 1}, sdk.Out })
+	late := slices.DeleteFunc(n.Reports(), func(r sdk.Report) bool { return r.Identity.Service != "stock" })
+	n.Kill(n.stock)
+	n.SimulateSecond(0, nil)
+	n.Publish(func(ch *sdk.Channel) { ch.Stage.Blue = sdk.Registered })
+	if h := Judge(Trial{Channel: n.Channel, New: blue, Reports: n.Reports(), Neighbors: late, Now: n.Now}); len(h.Findings)+len(h.Notes) > 0 {
+		t.Errorf("got %q, want nothing about the first version", h)
+	}
+}
