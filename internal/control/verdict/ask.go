@@ -40,6 +40,8 @@ type Subject struct {
 	Accepted []string
 	// Overload is [Trial.Overload].
 	Overload Span
+	// HadSharedHarm is [Trial.HadSharedHarm].
+	HadSharedHarm bool
 	// Unchanged and Bystanders are the fields of [Trial].
 	Unchanged, Bystanders []string
 	// Pace is for a gate with [plan.Health].

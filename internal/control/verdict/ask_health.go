@@ -50,6 +50,8 @@ func (m *Monitor) Check(ctx context.Context, settings *plan.Health, s Subject, r
 	reports, unreadable := reporting.ScopeOf(ch).Select(r.Reports, r.Unreadable)
 	t := Trial{
 		Channel: ch, New: s.Color, Settings: settings, Reports: reports, Neighbors: r.Neighbors, Now: time.Now(), pace: s.Pace, counts: r.Counts,
+		HadSharedHarm: s.HadSharedHarm,
+
 		Accepted: s.Accepted, Overload: s.Overload, Unchanged: s.Unchanged, Bystanders: s.Bystanders, isFinal: s.Need == Final, precedesAcceptance: s.Need == Acceptable,
 	}
 	h := m.Judge(ctx, t, unreadable, load)

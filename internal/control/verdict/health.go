@@ -33,6 +33,8 @@ type Trial struct {
 	// Overload is a time in which the new code had more load than any colour had been shown to carry. Its requests
 	// in that time do not count.
 	Overload Span
+	// HadSharedHarm means that the new code has lost its share at least once, because both colours have suffered.
+	HadSharedHarm bool
 	// Unchanged lists the services of the channel that keep their code and their configuration. All others count
 	// as changed.
 	Unchanged []string
@@ -71,7 +73,7 @@ func Judge(t Trial) *Health {
 		return nil
 	}
 	fleet.MarkChanges(t.Unchanged, t.Bystanders)
-	tests := t.runTests(fleet, reference.NewChooser(fleet, t.shares).Without(t.Overload.From, t.Overload.Until))
+	tests := t.runTests(fleet, reference.NewChooser(fleet, t.shares).Without(t.Overload.From, t.Overload.Until).AfterSharedHarm(t.HadSharedHarm))
 	hasRunner := t.New != sdk.Neutral
 	explained := t.explainSignals(fleet, &tests)
 	decision := decide.Decide(fleet, explained, hasRunner)

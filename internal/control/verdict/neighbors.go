@@ -27,7 +27,7 @@ func (t *Trial) judgeNeighbors(own *aggregate.Fleet, tests *compare.Result) (v n
 		return v
 	}
 	fleet := own.ReadNeighbors(v.counts, t.neighborHistories)
-	references := reference.NewChooser(fleet, t.shares).Without(t.Overload.From, t.Overload.Until)
+	references := reference.NewChooser(fleet, t.shares).Without(t.Overload.From, t.Overload.Until).AfterSharedHarm(t.HadSharedHarm)
 	result := compare.RunForNeighbors(compare.Input{Fleet: fleet, References: references, Settings: t.Settings}, own, tests)
 	signals := slices.DeleteFunc(t.explainSignals(fleet, &result), func(s compare.Signal) bool {
 		return s.Level == compare.Weak || passesFaultOn(own, tests, &s)

@@ -40,6 +40,7 @@ type Chooser struct {
 	shares Timeline
 
 	ignoredFrom, ignoredUntil time.Time
+	mayBeWithheld             bool
 }
 
 // NewChooser returns a chooser that knows the recorded shares, which may be nil, and the present one.
@@ -51,6 +52,14 @@ func NewChooser(f *aggregate.Fleet, recorded Timeline) Chooser {
 func (c Chooser) Without(from, until time.Time) Chooser {
 	c.ignoredFrom = from
 	c.ignoredUntil = until
+	return c
+}
+
+// AfterSharedHarm returns a chooser for new code that loses its share if both colours suffer. It then has the seconds
+// with the harm, and the old code has the calm ones too. So the chooser compares no period in which the new code has lacked a
+// share, and no totals until the share returns.
+func (c Chooser) AfterSharedHarm(hasOccurred bool) Chooser {
+	c.mayBeWithheld = hasOccurred
 	return c
 }
 
@@ -105,6 +114,9 @@ func (c Chooser) ofPeriod(p *aggregate.Period, followsShare bool) Kind {
 	if p.From.Time().Before(c.ignoredUntil) && p.To.Time().After(c.ignoredFrom) {
 		return None
 	}
+	if c.mayBeWithheld && followsShare && c.shares.kindBetween(c.fleet.New, p.From.Time(), p.To.Time()) != Concurrent {
+		return None
+	}
 	kind := Concurrent // no share says where a job runs
 	if followsShare {
 		if kind = c.shares.kindBetween(c.fleet.New.Other(), p.From.Time(), p.To.Time()); kind != Mixed {
@@ -119,6 +131,9 @@ func (c Chooser) ofPeriod(p *aggregate.Period, followsShare bool) Kind {
 
 // OfTotals returns the reference of an operation in the present step.
 func (c Chooser) OfTotals(o *aggregate.Operation) Kind {
+	if c.mayBeWithheld && c.fleet.Channel.Share.Of(c.fleet.New) == 0 && outcome.FollowsShare(o.Kind, o.Operation) {
+		return None
+	}
 	isAlone := c.IsNewCodeAlone()
 	if isAlone && !c.dependsOnChannel(o.Service) {
 		return None
