@@ -12,6 +12,8 @@ type Tally struct {
 	Failed int64        `yaml:"failed,omitempty"`
 	Left   int64        `yaml:"left,omitempty"`  // see [Level.Left]
 	Until  outcome.Slot `yaml:"until,omitempty"` // the first slot that is not counted
+	// Foreign is a part of Failed.
+	Foreign Foreign `yaml:"foreign,omitempty" json:",omitzero"`
 }
 
 // Add returns the tally with the slots that all processes have reported since.
@@ -34,7 +36,7 @@ func (t Tally) Add(c Counts) Tally {
 
 // Newer returns the one of two tallies of a release that has counted up to the later time.
 func (t Tally) Newer(other Tally) Tally {
-	if other.Until > t.Until {
+	if other.Until > t.Until || other.Until == t.Until && other.Foreign.Failed > t.Foreign.Failed {
 		return other
 	}
 	return t
@@ -64,4 +66,6 @@ func (t Tally) Message(baseline Sample) message.Message {
 }
 
 // DescribeFailures returns the failed requests alone.
-func (t Tally) DescribeFailures() message.Message { return textTally.New(t.Failed, t.Ended) }
+func (t Tally) DescribeFailures() message.Message {
+	return t.Foreign.AddTo(textTally.New(t.Failed, t.Ended))
+}

@@ -35,7 +35,9 @@ func Measure(memory Memory, decided response.State, o Observation, now time.Time
 
 // readCompleteCounts does all that needs the reports of all processes. Nothing else changes the memory.
 func (m *meter) readCompleteCounts() {
-	m.memory.Tally = m.memory.Tally.Add(m.Counts)
+	before := m.memory.Tally
+	m.memory.Tally = before.Add(m.Counts)
+	m.memory.Surge = m.memory.Surge.Follow(before, m.memory.Tally, m.memory.Baseline, m.now)
 	for _, j := range m.Counts.SkippedJobs() {
 		m.memory.Skipped = m.memory.Skipped.With(j.Name)
 	}

@@ -23,6 +23,8 @@ type Memory struct {
 	Excused baseline.Sample
 	// Tally has the whole requests of the release. It only grows.
 	Tally baseline.Tally
+	// Surge is the newest part of Tally, if that has unusually many failures.
+	Surge baseline.Surge
 	// Skipped only grows too.
 	Skipped SkippedJobs
 	// Traffic is the last known number of requests a second in the busiest service. RampTraffic is its value
