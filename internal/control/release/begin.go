@@ -195,6 +195,7 @@ func (r *Runner) checkMayBegin(ctx context.Context, b *pendingRelease) error {
 // storeNewRelease has all writes of a beginning. It stores the record last.
 func (r *Runner) storeNewRelease(ctx context.Context, b *pendingRelease) (*record.Record, error) {
 	rec := b.record
+	r.reader().RecordPath(ctx, rec, b.previousRelease, b.channelDoc.Channel)
 	if err := r.storeConfig(ctx, b); err != nil {
 		return nil, err
 	}

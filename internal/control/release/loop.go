@@ -291,7 +291,7 @@ type classifiedError interface {
 func (s *session) storeResult(ctx context.Context, result steps.Result) error {
 	rec := s.record
 	in := result.Input
-	fallsBack := in == record.Shift && s.memory.Response.Mode() == response.FallingBack
+	fallsBack := in == record.Shift && (s.memory.Response.Mode() == response.FallingBack || s.memory.Response.WithholdsShare())
 	if in == record.GateBad || in == record.Witness || s.memory.Response.TakesStepBack() || fallsBack {
 		ctx = s.Notifier.Delays(ctx, rec, result.Why.String())
 	}

@@ -53,6 +53,8 @@ func (d *decider) awaitEndOfDoubt(waited time.Duration) (a Action, isBlocked boo
 			a = d.askAboutHarm(Unknown, d.describeHarm())
 		}
 		return a, true
+	case d.awaitsNextBurst():
+		return d.askAboutBursts(), true
 	case waited >= maxSmallShare && d.lacksComparison():
 		return d.beginComparison(Code, true), true
 	case (d.looksWorse() || d.doubtsBystander()) && waited < d.patience():

@@ -72,6 +72,9 @@ func (d *decider) judgeRelapse(c Condition) Action {
 		}
 		return d.ask(textRelapse.New())
 	}
+	if d.awaitsCulprit() {
+		return Action{}
+	}
 	isPrompt := d.harm().Since.Sub(d.state.Attempts.FailuresEnd) < relapseTime
 	blamesCode := isPrompt && d.isLoadCarried()
 	if blamesCode && !d.IsByHand {

@@ -18,6 +18,9 @@ func Decide(s State, in Input) (State, Action) {
 		a = d.escalateHarm()
 	}
 	if a.Kind == Stay {
+		a = d.tellOfCulprit()
+	}
+	if a.Kind == Stay {
 		a = d.tellOfBystanders()
 	}
 	return d.state, a
@@ -38,8 +41,10 @@ func (d *decider) record() {
 		d.state.Told.Episode = time.Time{}
 	}
 	d.recordLateHarm()
+	d.recordSharedHarm()
+	d.recordCulprit()
 	if d.state.takeAnswer(harmFinding) {
-		d.state.endSearchForCause()
+		d.state.endSearchForCause(d.Now)
 	}
 	d.recordLoad()
 }
@@ -126,15 +131,18 @@ func (d *decider) has(c Condition) bool {
 	case FirstSuffersAlone:
 		return d.firstSuffersAlone()
 	case BothSuffer:
-		areIndependent := d.isHarmOnBothColors() && !d.Findings.Has(finding.NoOldCode)
-		return areIndependent && d.hasLastingHarm()
+		return d.hasSharedHarm() && d.hasLastingHarm() || d.isSharedHarmRecurring()
 	}
 	return d.hasLastingHarm()
 }
 
 // react returns the action for a condition, or [Stay] if its reaction is not possible now.
 func (d *decider) react(c Condition) Action {
-	switch Table[d.Phase][c] {
+	phase := d.Phase
+	if c == BothSuffer && d.isRamping() {
+		phase = Ramp
+	}
+	switch Table[phase][c] {
 	case Wait: // the step goes on, and [decider.awaitEndOfDoubt] blocks the next one
 	case Abort:
 		return d.convict(d.Findings.First(finding.Worse).Text)
@@ -148,6 +156,8 @@ func (d *decider) react(c Condition) Action {
 		return d.compare(c)
 	case Equalize:
 		return d.equalize()
+	case Withhold:
+		return d.withhold()
 	case AwaitOutside:
 		return d.awaitOutside()
 	case Avoid:

@@ -152,7 +152,6 @@ func TestLoadAndOutsideCauses(t *testing.T) {
 		"relief outweighs harm":                {at(FullLoad, 50, suspecting(Load), suspect, greenToo, found(finding.WorseLately, green, stats.Certain), served(green, 90, 100)), "stay"},
 		"no relief":                            {at(FullLoad, 50, suspecting(Load), greenToo, found(finding.WorseLately, green, stats.Certain), served(green, 75, 100)), "store resume.*taken back"},
 		"an outage in the drain":               {at(FirstDrain, 20, fails(green, second), blueToo), "store experiment.*drain is taken back"},
-		"an outage in the ramp":                {at(Ramp, 10, fails(green, second), blueToo), `tell follow.*\[outside`},
 		"an outage at full load":               {at(FullLoad, 85, fails(blue, second), greenToo), `store experiment.*\[outside`},
 		"the idle colour seems worse":          {at(FullLoad, 85, fails(blue, second), greenToo, told, found(finding.WorseAtShare, green, stats.Noticeable)), "stay"},
 		"a long outage":                        {at(FullLoad, 50, suspecting(Outside), fails(blue, maxSuspicion), greenToo), "ask.*outside.*HasHarmOutlasted:true"},

@@ -133,6 +133,7 @@ const (
 	Load       Cause = "load"        // the share of one half
 	Rush       Cause = "rush"        // the same, because the traffic has grown
 	Outside    Cause = "outside"     // both colours suffer, and one has the old code
+	Shared     Cause = "shared"      // the new code, through a service or data that both colours use
 	ClosedGate Cause = "closed-gate" // a lock or a scheduler gives the runs of a job to a colour that refuses them
 	Bystander  Cause = "bystander"   // a service that has nothing to do with the changes
 	Unmigrated Cause = "unmigrated"  // the old code would get the messages of the new code

@@ -1,6 +1,8 @@
 package response
 
 import (
+	"time"
+
 	"github.com/bluegreen-go/bluegreen/internal/control/response/ramp"
 	"github.com/bluegreen-go/bluegreen/internal/message"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -13,6 +15,9 @@ import (
 
 // next waits until users have recovered and the verdict has no suspicion. Findings end the experiment earlier.
 func (m InExperiment) next(d *decider) Action {
+	if d.isWithholding() {
+		return m.continueWithholding(d)
+	}
 	if m.TakesDrainBack && d.Share == m.Share {
 		d.state.RestoredAt = d.PublishedAt
 	}
@@ -179,7 +184,8 @@ func (m InExperiment) repeatStep(d *decider, reason message.Message) Action {
 }
 
 // endSearchForCause applies the answer of an operator to a question about harm.
-func (s *State) endSearchForCause() {
+func (s *State) endSearchForCause(now time.Time) {
+	s.Attempts.Withholdings = Withholdings{Count: s.Attempts.Withholdings.Count, MovedAt: now, IsCleared: true}
 	switch m := s.Current.(type) {
 	case InExperiment:
 		m.Suspect = Accepted

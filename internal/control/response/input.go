@@ -49,6 +49,8 @@ type Situation struct {
 	// IsDeploying means that a deployment is in progress, and is not overdue.
 	IsDeploying bool
 
+	Others Others
+
 	// IsUnreadable means that some reports could not be read.
 	IsUnreadable bool
 	// AwaitsReports means that processes are missing and may only be reconnecting. The others can show harm, but

@@ -128,7 +128,7 @@ func (d *decider) awaitOutside() Action {
 	switch {
 	case d.Phase == FirstDrain && !m.TakesDrainBack:
 		return d.equalize()
-	case d.Phase == Ramp && !isExperiment: // the ramp keeps its share
+	case d.isRamping() && !isExperiment: // the ramp keeps its share
 	case m.Suspect == Outside:
 		if d.hasHarmAtPresentShare() && isEqual(d.Share) {
 			m.HasHarmOutlasted = true

@@ -69,7 +69,7 @@ type InExperiment struct {
 
 	// Suspect is the cause that the experiment tests or has found. It is never [OldCode] or [Processes], which have their own modes.
 	Suspect Cause
-	// HasHarmOutlasted means that harm from [Outside] has continued at equal load. Each move resets it.
+	// HasHarmOutlasted means that harm from [Outside] has continued at equal load, or without the new code. Each move resets it.
 	HasHarmOutlasted bool
 	// HasWitness means that the old code is a witness. It is true only in the phase [FullLoad].
 	HasWitness bool

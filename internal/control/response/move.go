@@ -98,6 +98,7 @@ func (m Move) judge(d *decider) Action {
 		sparing.Move = Move{Share: m.From, Before: m.Before}
 		return d.enter(sparing, e)
 	}
+	d.state.Attempts.Withholdings.forgetResults()
 	hasBothCodes := d.Phase == Ramp || d.Phase == FullLoad
 	if hasBothCodes && e.Color == d.second() {
 		e.Cause = OldCode
@@ -120,6 +121,8 @@ func (m Move) proofOfWorse(d *decider) (figures message.Message) {
 		if isRecent && stats.EvidenceOfWorse(after, before) >= stats.Certain {
 			figures = textUnserved.New(after.Bad, after.Total, before.Bad, before.Total)
 		}
+	case d.isWithholding():
+		figures = m.proofAgainstWithholding(d)
 	case d.state.HasWitness() && d.Findings.On(finding.StallsAlone, gainer).Exists():
 		figures = d.harmOn(gainer).Text
 	case d.state.Experiment().Suspect.isLoad() && after.Rate() < before.Rate():

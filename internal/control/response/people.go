@@ -17,10 +17,14 @@ func (d *decider) notify(explanation ...message.Message) Action {
 	}
 	told.Episode = episode
 	told.Phase = d.Phase
-	if len(told.Incidents) < maxIncidents {
-		told.Incidents = append(slices.Clip(told.Incidents), Incident{d.Now, d.describeHarm().Coded()})
-	}
+	d.recordIncident(d.describeHarm())
 	return Action{Tell, Event{Reason: message.Join(d.describeHarm(), message.Join(explanation...))}}
+}
+
+func (d *decider) recordIncident(text message.Message) {
+	if told := &d.state.Told; len(told.Incidents) < maxIncidents {
+		told.Incidents = append(slices.Clip(told.Incidents), Incident{d.Now, text.Coded()})
+	}
 }
 
 // maxAskedFindings limits the findings of one question. Further ones cause another question.
@@ -54,6 +58,9 @@ func (d *decider) askAboutHarm(cause Cause, reason message.Message) Action {
 		return Action{}
 	}
 	d.state.Asked = []string{harmFinding}
+	if c := d.state.Culprit; c.Explains(d.harmBegan()) {
+		reason = message.Join(reason, c.Message())
+	}
 	if cause != Load { // that harm has ended, so there is nothing to accept
 		reason = message.Join(reason, textAcceptsHarm.New())
 	}

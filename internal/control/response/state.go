@@ -20,6 +20,10 @@ type State struct {
 	Attempts Attempts
 	// Completion is zero until the second deployment.
 	Completion Completion
+	// SharedHarm has only CheckedAt outside the ramp.
+	SharedHarm SharedHarm
+	// Culprit is the last release of another channel that has caused harm; zero if none has.
+	Culprit Culprit
 	// Told keeps the runner from repeating a message.
 	Told Told
 
@@ -75,6 +79,8 @@ type Attempts struct {
 	// Bystanders counts the comparisons that bystanders have caused, and BystanderEnd is the end of the last one.
 	Bystanders   int       `yaml:"bystanders,omitempty"`
 	BystanderEnd time.Time `yaml:"bystanderEnd,omitempty"`
+	// Withholdings is zero again experimentMemory after the last of them.
+	Withholdings Withholdings `yaml:"withholdings,omitempty"`
 }
 
 // Completion has what speaks against the end of the release.
@@ -91,6 +97,7 @@ type Told struct {
 	Phase      Phase     // in which that happened
 	LostRuns   bool      // stays true for the whole release
 	Bystanders []string  // that have had trouble
+	Culprit    time.Time // [Culprit.At] of the last release that they were told of
 	// Incidents is for the history. A change of the release would interrupt its deployment, so the log lacks them.
 	Incidents []Incident
 }
@@ -140,6 +147,12 @@ func (s State) HasWitness() bool {
 	}
 	return s.Experiment().HasWitness
 }
+
+// WithholdsShare reports whether an experiment keeps all requests from the new code, to test it for harm on both colours.
+func (s State) WithholdsShare() bool { return s.Experiment().Suspect == Shared }
+
+// HasWithheld reports whether such an experiment has begun lately.
+func (s State) HasWithheld() bool { return s.Attempts.Withholdings.Count > 0 }
 
 // TakesDrainBack reports whether an experiment gives the first colour its half again, before its deployment.
 func (s State) TakesDrainBack() bool { return s.Experiment().TakesDrainBack }

@@ -34,7 +34,8 @@ const (
 	Witness               // tell people; if the harm lasts, the second colour gets the old code again
 	Spare                 // the traffic leaves the colour that suffers, and an operator decides
 	Abort
-	Avoid // the requests leave the colour on trial, and an operator decides
+	Avoid    // the requests leave the colour on trial, and an operator decides
+	Withhold // the new code loses its share, to show whether it harms both colours
 )
 
 // Table says what each condition causes in each phase. modes.md shows it, and docs/response.md summarizes it.
@@ -42,7 +43,7 @@ var Table = map[Phase]map[Condition]Reaction{
 	FirstDrain:      {Overloaded: Equalize, Suspect: Wait, BothSuffer: AwaitOutside, WorseThanBaseline: Equalize},
 	FirstDeployment: {WorseThanBaseline: Notify},
 	Ramp: {
-		Overloaded: Equalize, Worse: Abort, BystanderAlone: Avoid, FailsPlainly: FallBack, Different: Ask, Suspect: Wait, BothSuffer: AwaitOutside, WorseThanBaseline: Notify,
+		Overloaded: Equalize, Worse: Abort, BystanderAlone: Avoid, FailsPlainly: FallBack, Different: Ask, Suspect: Wait, BothSuffer: Withhold, WorseThanBaseline: Notify,
 	},
 	FullLoad: {
 		Overloaded: Equalize, Worse: Abort, BystanderAlone: Avoid, WorseThanEarlier: Compare, Different: Ask, Suspect: Wait, BothSuffer: AwaitOutside, WorseThanBaseline: Compare,

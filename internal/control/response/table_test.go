@@ -9,7 +9,7 @@ import (
 )
 
 func TestModesPageShowsTheTable(t *testing.T) {
-	words := []string{"", "wait", "tell", "ask", "fall back", "compare", "equal load", "outside", "witness", "spare", "abort", "avoid"}
+	words := []string{"", "wait", "tell", "ask", "fall back", "compare", "equal load", "outside", "witness", "spare", "abort", "avoid", "withhold"}
 	var want []string
 	for phase := FirstDrain; phase <= Return; phase++ {
 		var cells []string

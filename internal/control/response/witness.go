@@ -31,6 +31,8 @@ func (d *decider) mayBeginWitness() bool {
 		return false
 	case d.Share.Of(d.Plan.First) == 0: // it has just been spared
 		return false
+	case d.awaitsCulprit():
+		return false
 	}
 	return d.isWitnessLeft() && d.Moment < Asking
 }

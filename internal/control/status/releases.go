@@ -19,7 +19,8 @@ func ReadReleases(ctx context.Context, s *store.Store, since time.Time, channels
 			continue
 		}
 		if b, err := NewWatcher(s, row.Channel).Look(ctx); err == nil && b.Timeline != nil && row.IsSameRelease(b.Release.Summary()) {
-			row.Failed, row.Requests = b.Timeline.Users.Failed, b.Timeline.Users.Requests
+			users := b.Timeline.Users
+			row.Failed, row.Requests, row.Foreign = users.Failed, users.Requests, users.Foreign
 		}
 	}
 	return all, err

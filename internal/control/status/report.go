@@ -49,7 +49,7 @@ func ReadReport(ctx context.Context, s *store.Store, rec *record.Record) *Report
 	if err == nil && b.Timeline != nil && b.Release.Began.Equal(rec.Began) {
 		t := b.Timeline
 		r.account, r.Users, r.Services = t, t.Users, t.Services
-		r.Failed, r.Requests = t.Users.Failed, t.Users.Requests
+		r.Failed, r.Requests, r.Foreign = t.Users.Failed, t.Users.Requests, t.Users.Foreign
 		r.Cause, r.Verdict = cmp.Or(r.Cause, t.Suspicion), b.Verdict().String()
 	}
 	return r

@@ -95,7 +95,7 @@ func (n *Notifier) lastVerdict(rec *record.Record) message.Message {
 
 // describeCost returns the requests that have failed in the release; "" if none has, or if the verdict has them.
 func describeCost(t *timeline.Timeline, health message.Message) string {
-	cost := baseline.Tally{Ended: t.Users.Requests, Failed: t.Users.Failed}.DescribeFailures()
+	cost := baseline.Tally{Ended: t.Users.Requests, Failed: t.Users.Failed, Foreign: t.Users.Foreign}.DescribeFailures()
 	if t.Users.Failed == 0 || health.Includes(cost) {
 		return ""
 	}

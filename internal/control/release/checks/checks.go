@@ -74,6 +74,8 @@ type Fleet struct {
 	// Verdict and Coverage are the fields of [measure.Observation].
 	Verdict  finding.List
 	Coverage finding.Coverage
+	// Others is zero while users are well.
+	Others response.Others
 }
 
 // Memory is what the checks keep between two snapshots.
@@ -151,6 +153,7 @@ func health(s *Snapshot, m *Memory) Result {
 		o.Counts = baseline.Sum(f.Rules, f.Counts, s.Now)
 		o.IsUnreadable = f.Unreadable != nil
 		o.AwaitsReports = f.AwaitsReports
+		o.Others = f.Others
 	}
 	if f.Rules.IsActive() && f.Unreadable == nil {
 		m.Response.Relations = m.Response.Relations.Update(f.Rules, rec.UnchangedServices(f.Rules), f.Reports)

@@ -45,12 +45,13 @@ type Observer struct {
 	moment          response.Moment
 	tracksProcesses bool
 	// The ends of the last reads.
-	recordReadAt, originalsReadAt, fleetReadAt, rosterReadAt time.Time
+	recordReadAt, originalsReadAt, fleetReadAt, rosterReadAt, othersReadAt time.Time
 
 	revision      int64 // of the last rules
 	publishedAt   time.Time
 	unreadableFor time.Duration
 	missingSince  time.Time // when the reports became incomplete; zero while they are complete
+	others        response.Others
 	verdict       verdict.Answer
 	hasEvidence   atomic.Bool // all gates have passed their last check
 }
@@ -192,6 +193,7 @@ func (o *Observer) readFleet(ctx context.Context, s *checks.Snapshot, state moni
 		o.compareColors(ctx, f, state)
 	}
 	if f.Unreadable == nil {
+		o.readOthers(ctx, f, state)
 		o.unreadableFor = 0
 		return
 	}
@@ -291,6 +293,7 @@ func (o *Observer) checkIfDue(ctx context.Context, g *comparingGate, r verdict.R
 	s.Accepted = state.Accepted
 	s.Bystanders = state.Relations.Bystanders
 	s.Overload = verdict.Span(state.Overload)
+	s.HadSharedHarm = state.HasWithheld()
 	if r.Rules != nil {
 		s.Unchanged = o.record.UnchangedServices(r.Rules)
 	}

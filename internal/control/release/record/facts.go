@@ -3,6 +3,7 @@ package record
 import (
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/control/fleet/reporting"
 	"github.com/bluegreen-go/bluegreen/internal/control/preflight/difference"
 	"github.com/bluegreen-go/bluegreen/internal/control/response/ramp"
 	"github.com/bluegreen-go/bluegreen/internal/control/verdict/cause"
@@ -26,6 +27,8 @@ type Facts struct {
 	External []string `yaml:"external,flow,omitempty" json:"external,omitempty"`
 	// Joined lists the running services that the channel gets because the plan has a version for them.
 	Joined []string `yaml:"-" json:"-"`
+	// Path has the services outside the channel whose releases can make its requests fail, as known at the beginning.
+	Path reporting.Path `yaml:"path,flow,omitempty" json:"-"`
 	// Config lists the configuration documents of the release.
 	Config ConfigChanges `yaml:"config,omitempty" json:"config,omitempty"`
 
@@ -114,5 +117,6 @@ func (v VersionPair) isDistinct() bool { return v.From != "" && v.To != "" && v.
 // dropDetails removes the facts that only displays need, and those that the next step observes again.
 func (f *Facts) dropDetails() {
 	f.After, f.Drains, f.Gaps, f.Cause, f.DeadLetters, f.SameProgram = nil, nil, nil, nil, nil, nil
+	f.Path = reporting.Path{}
 	f.Warning, f.Unstopped, f.DeploymentOutput = "", "", ""
 }

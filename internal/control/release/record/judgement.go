@@ -60,6 +60,7 @@ func (r *Record) Trial(ch *sdk.Channel, reports []sdk.Report, now time.Time) (ve
 	t.Settings = r.ParsedPlan().Health()
 	t.Accepted = r.Watch().Accepted
 	t.Overload = verdict.Span(r.Watch().Overload)
+	t.HadSharedHarm = r.Watch().HasWithheld()
 	t.Unchanged = r.UnchangedServices(ch)
 	t.Bystanders = r.Watch().Relations.Update(ch, t.Unchanged, reports).Bystanders
 	if r.triesHosts() {

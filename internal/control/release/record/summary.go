@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/control/verdict/baseline"
 	"github.com/bluegreen-go/bluegreen/internal/message"
 )
 
@@ -41,6 +42,8 @@ type Details struct {
 	// Requests is 0 if the runner has counted none.
 	Requests int64 `yaml:"requests,omitempty" json:"requests"`
 	Failed   int64 `yaml:"failed,omitempty" json:"failed"`
+	// Foreign is the part of Failed that releases of other channels have caused; zero if the counts show none.
+	Foreign baseline.Foreign `yaml:"foreign,omitempty" json:"foreign,omitzero"`
 }
 
 // IsZero reports whether no detail is known.
@@ -101,7 +104,7 @@ func (r *Record) Summary() Summary {
 	s := Summary{
 		Channel: r.Channel, Release: r.Release(), Stage: r.Stage, Result: r.State.StatusText(), Began: r.StartTime(),
 		Why:      message.Text(TruncateReason(r.ParsedPlan().Note)),
-		Services: r.releasedServices(), Requests: r.watch.Tally.Ended, Failed: r.watch.Tally.Failed,
+		Services: r.releasedServices(), Requests: r.watch.Tally.Ended, Failed: r.watch.Tally.Failed, Foreign: r.watch.Tally.Foreign,
 	}
 	if r.State.Over() {
 		s.Ended = r.Since

@@ -174,7 +174,7 @@ func (r *Record) updateWatch(before *Record, in Input, now time.Time) {
 	if r.State.At != before.State.At {
 		r.watch.EndStep()
 	}
-	hadLessTraffic := before.watch.Mode() == response.FallingBack || before.watch.Mode() == response.Avoiding
+	hadLessTraffic := before.watch.Mode() == response.FallingBack || before.watch.Mode() == response.Avoiding || before.watch.WithholdsShare()
 	if in == Shift && hadLessTraffic && r.State.Status == Holding {
 		r.Since = now // the hold of the step begins again
 	}

@@ -98,10 +98,11 @@ func TestEachFieldIsStored(t *testing.T) {
 	}
 	experiment := filled[response.InExperiment](t)
 	experiment.Suspect = response.Load
+	withholding := response.InExperiment{Move: experiment.Move, Suspect: response.Shared, HasHarmOutlasted: true}
 	sparing := filled[response.InSparing](t)
 	sparing.Color = sdk.Green
 	for _, mode := range []response.ModeState{
-		filled[response.InApproach](t), filled[response.InFallback](t), filled[response.InAvoidance](t), experiment, filled[response.InResumption](t),
+		filled[response.InApproach](t), filled[response.InFallback](t), filled[response.InAvoidance](t), experiment, withholding, filled[response.InResumption](t),
 		filled[response.InWitness](t), filled[response.InDismissal](t), sparing,
 	} {
 		s.Current = mode

@@ -156,6 +156,9 @@ var transitions = []struct {
 	{"green suffers alone", scene{phase: response.SecondColor, blue: 50, verdict: worse, mode: comparison}, response.Sparing, response.Store, 100},
 	{"share by hand", scene{phase: response.FullLoad, blue: 85, mode: comparison, edit: byHand}, response.Following, response.Store, -1},
 
+	{"both suffer in the ramp", scene{phase: response.Ramp, blue: 10, fails: failing(0.5, 0.5), mode: fallback}, response.Experimenting, response.Store, 0},
+	{"both suffer in the ramp", scene{phase: response.Ramp, blue: 50, fails: failing(1, 1), mode: response.InResumption{}}, response.Experimenting, response.Store, 0},
+
 	{"blue is not open yet", scene{phase: response.SecondColor, blue: 50, fails: failing(1, 1), mode: response.InResumption{}, moment: response.Working, edit: func(_ *State, o *measure.Observation) { o.Share = shareOfBlue(0) }}, response.Resuming, response.Stay, 50},
 	{"the share is back", scene{phase: response.Ramp, blue: 50, mode: response.InResumption{}}, response.Following, response.Store, -1},
 

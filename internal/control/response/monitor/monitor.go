@@ -17,6 +17,9 @@ import (
 type State struct {
 	measure.Memory
 	response.State
+
+	// SurgeOwner is the release of another channel that may have caused [measure.Memory.Surge]; zero if none is known.
+	SurgeOwner response.Culprit
 }
 
 // Begin returns the state of a new release.
@@ -30,12 +33,17 @@ func Respond(s State, o measure.Observation, now time.Time) (State, response.Act
 	if o.Phase == response.SecondColor && o.Share.Blue == o.Share.Green {
 		o.Phase = response.LastWatch
 	}
+	if s.WithholdsShare() { // the step may be the one that would end the ramp
+		o.Phase = min(o.Phase, response.Ramp)
+	}
 	memory, input := measure.Measure(s.Memory, s.State, o, now)
 	decided, a := response.Decide(s.State, input)
 	if a.Event.Kind == response.Extended {
 		memory.Totals.RestartLastWatch()
 	}
-	return State{memory, decided}, a
+	s.Memory, s.State = memory, decided
+	s.chargeSurge(input, a)
+	return s, a
 }
 
 // Pace returns the pace at the last known traffic.
@@ -64,6 +72,17 @@ func (s State) WithMeasurementsOf(known State) State {
 	if known.Episode.SeenAt.After(s.Episode.SeenAt) || known.Episode.CheckedAt.After(s.Episode.CheckedAt) {
 		s.Episode = known.Episode
 		s.Told.Episode = known.Told.Episode
+	}
+	if known.SharedHarm.CheckedAt.After(s.SharedHarm.CheckedAt) {
+		s.SharedHarm = known.SharedHarm
+	}
+	if known.Told.Culprit.After(s.Told.Culprit) || known.Culprit.At.After(s.Culprit.At) {
+		s.Culprit = known.Culprit
+		s.Told.Culprit = known.Told.Culprit
+	}
+	if known.Tally.Until >= s.Tally.Until {
+		s.Surge = known.Surge
+		s.SurgeOwner = known.SurgeOwner
 	}
 	if known.Overload.Until.After(s.Overload.Until) {
 		s.Overload = known.Overload

@@ -43,6 +43,10 @@ type Stored struct {
 	Accepted    []string            `yaml:"accepted,flow,omitempty"`
 	Relations   reporting.Relations `yaml:"relations,flow,omitempty"`
 	ToldOf      []string            `yaml:"toldOf,flow,omitempty"`
+	SharedHarm  response.SharedHarm `yaml:"sharedHarm,flow,omitempty"`
+	Culprit     storedCulprit       `yaml:"culprit,flow,omitempty"`
+	Surge       baseline.Surge      `yaml:"surge,flow,omitempty"`
+	SurgeOwner  response.Culprit    `yaml:"surgeOwner,flow,omitempty"`
 }
 
 type storedJobs struct {
@@ -52,6 +56,12 @@ type storedJobs struct {
 
 type storedEpisode struct {
 	measure.Episode `yaml:",inline"`
+
+	IsTold bool `yaml:"told,omitempty"`
+}
+
+type storedCulprit struct {
+	response.Culprit `yaml:",inline"`
 
 	IsTold bool `yaml:"told,omitempty"`
 }
@@ -93,6 +103,10 @@ func (s State) Stored() Stored {
 		Attempts:    s.Attempts,
 		Asked:       s.Asked,
 		Accepted:    s.Accepted,
+		SharedHarm:  s.SharedHarm,
+		Culprit:     storedCulprit{s.Culprit, !s.Culprit.At.IsZero() && s.Told.Culprit.Equal(s.Culprit.At)},
+		Surge:       s.Surge,
+		SurgeOwner:  s.SurgeOwner,
 	}
 }
 
@@ -103,6 +117,7 @@ func (s Stored) State(first sdk.Color) State {
 		BaselineEnd: s.BaselineEnd,
 		Excused:     s.Excused,
 		Tally:       s.Tally,
+		Surge:       s.Surge,
 		Skipped:     s.Skipped.Names,
 		Traffic:     s.Traffic,
 		RampTraffic: s.RampTraffic,
@@ -125,6 +140,11 @@ func (s Stored) State(first sdk.Color) State {
 		Cover:      s.Cover,
 		Asked:      s.Asked,
 		Accepted:   s.Accepted,
+		SharedHarm: s.SharedHarm,
+		Culprit:    s.Culprit.Culprit,
+	}
+	if s.Culprit.IsTold {
+		decided.Told.Culprit = s.Culprit.At
 	}
 	if !s.StopReason.IsZero() {
 		decided.Current = response.InStop{Reason: cmp.Or(s.StopText.Message, s.StopReason)}
@@ -132,5 +152,5 @@ func (s Stored) State(first sdk.Color) State {
 	if s.Episode.IsTold {
 		decided.Told.Episode = s.Episode.Since
 	}
-	return State{memory, decided}
+	return State{memory, decided, s.SurgeOwner}
 }

@@ -57,6 +57,9 @@ func encodeMode(current response.ModeState) (s storedMode) {
 		if m.TakesDrainBack {
 			s.Purpose = purposeRestore
 		}
+		if m.Suspect == response.Shared { // 0.10.0 ends a fallback with the share of the step, and would widen an experiment
+			s.Purpose = purposeFallback
+		}
 	case response.InResumption:
 		s = storedMode{Purpose: purposeResume, Share: m.Share}
 	case response.InWitness:
@@ -85,7 +88,7 @@ func (s storedMode) decode(first sdk.Color) response.ModeState {
 		return response.InWitness{Move: move}
 	case s.Suspect == response.Processes, s.Purpose == purposeWithdraw:
 		return response.InSparing{Move: move, Color: cmp.Or(s.Spared, s.smallerColor(first)), Reason: reason}
-	case s.Purpose == purposeRetest, s.Purpose == purposeRestore:
+	case s.Purpose == purposeRetest, s.Purpose == purposeRestore, s.Suspect == response.Shared:
 		return response.InExperiment{
 			Move: move, Suspect: s.Suspect, HasHarmOutlasted: s.HasHarmOutlasted, HasWitness: s.IsWitness,
 			TakesDrainBack: s.Purpose == purposeRestore, Reason: reason,

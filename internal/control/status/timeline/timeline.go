@@ -148,6 +148,8 @@ type Users struct {
 	// Failed is the part of Requests that has failed. Both are estimates for the whole release, up to the newest reports.
 	Failed   int64 `json:"failed"`
 	Requests int64 `json:"requests"`
+	// Foreign is the part of Failed that releases of other channels have caused; zero if the counts show none.
+	Foreign baseline.Foreign `json:"foreign,omitzero"`
 }
 
 // Suffer reports whether users fare worse, with or without proof.

@@ -91,7 +91,7 @@ func (a *account) untilExperimentEnds() message.Message {
 	switch a.watch.Experiment().Suspect {
 	case response.Rush:
 		return untilRushEnds.New()
-	case response.Load, response.Outside:
+	case response.Load, response.Outside, response.Shared:
 		return untilRecovered.New()
 	}
 	if a.Health != nil && len(a.Health.Findings) > 0 {

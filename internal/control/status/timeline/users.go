@@ -72,7 +72,7 @@ func (a *account) describeRecent(recent baseline.Level) message.Message {
 // alone would hide what the release has done.
 func (a *account) withCost(u Users) Users {
 	tally, state := a.watch.Tally, a.rec.State
-	u.Failed, u.Requests = tally.Failed, tally.Ended
+	u.Failed, u.Requests, u.Foreign = tally.Failed, tally.Ended, tally.Foreign
 	cost := a.withLimitsOfCount(tally.DescribeFailures())
 	isGoingBack := state.Status == record.Aborting || state.Status == record.Aborted || state.ReturnsFirstColor() || state.IsRollback()
 	switch {

@@ -107,6 +107,11 @@ func releaseTable(all []record.Summary, showsChannel bool) [][]string {
 		if s.Requests > 0 {
 			failed = fmt.Sprintf("%d of %d", s.Failed, s.Requests)
 		}
+		if f := s.Foreign; f.HasEarlier {
+			failed += fmt.Sprintf(" (%d by other channels)", f.Failed)
+		} else if f.Failed > 0 {
+			failed += fmt.Sprintf(" (%d by channel %s)", f.Failed, f.Channel)
+		}
 		row := []string{s.Channel, s.Release, result, message.Stamp(s.Began), duration, s.By, failed, describeServices(s.Services)}
 		for i, cell := range row {
 			row[i] = printer.DashIfEmpty(status.OneLine(cell))
