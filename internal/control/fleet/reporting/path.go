@@ -1,7 +1,6 @@
 package reporting
 
 import (
-	"maps"
 	"slices"
 
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -20,31 +19,24 @@ const maxPath = 200
 
 // With returns the path with the services that the reports add to it. members are the services of the channel.
 func (p Path) With(members []string, reports []sdk.Report) Path {
-	g := newGraph(reports)
-	for i := range reports {
-		g[reports[i].Identity.Service].addCensus(&reports[i])
-	}
-	members = slices.DeleteFunc(slices.Clone(members), func(service string) bool { return g[service] == nil })
-	isProvided := g.provided()
-	calls := func(caller, callee string) bool { return g[caller].givesWork(g[callee], isProvided) }
-	isCalledBy := func(callee, caller string) bool { return calls(caller, callee) }
-	onPath := g.reachable(slices.Collect(maps.Keys(g.reachable(members, calls))), isCalledBy)
-	callers := slices.Collect(maps.Keys(g.reachable(members, isCalledBy)))
-	services, siblings := slices.Clone(p.Services), slices.Clone(p.Siblings)
-	for service := range g {
-		switch {
-		case slices.Contains(members, service):
-		case onPath[service]:
-			services = append(services, service)
-		case slices.ContainsFunc(callers, func(caller string) bool { return calls(caller, service) }):
-			siblings = append(siblings, service)
+	reach := ReadReach(reports)
+	senders := Reach{map[string][]string{}}
+	for sender, receivers := range reach.receivers {
+		for _, receiver := range receivers {
+			senders.receivers[receiver] = append(senders.receivers[receiver], sender)
 		}
 	}
-	siblings = slices.DeleteFunc(siblings, func(service string) bool { return slices.Contains(services, service) })
-	return Path{firstNames(services), firstNames(siblings)}
+	callees := reach.From(members...)
+	services := slices.Concat(p.Services, callees, senders.From(slices.Concat(members, callees)...))
+	siblings := slices.Clone(p.Siblings)
+	for _, caller := range senders.From(members...) {
+		siblings = append(siblings, reach.receivers[caller]...)
+	}
+	return Path{listWithout(services, members), listWithout(siblings, slices.Concat(members, services))}
 }
 
-func firstNames(names []string) []string {
+func listWithout(names, others []string) []string {
+	names = slices.DeleteFunc(names, func(name string) bool { return slices.Contains(others, name) })
 	slices.Sort(names)
 	names = slices.Compact(names)
 	return names[:min(len(names), maxPath)]

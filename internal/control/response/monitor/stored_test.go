@@ -115,3 +115,12 @@ func TestEpisodeStaysToldWhenAWitnessOpens(t *testing.T) {
 		t.Errorf("got %+v, want a told episode that begins at %v", got, now)
 	}
 }
+
+// Version 0.10.0 would give the new code half of the requests in an experiment without a result.
+func TestWithheldShareIsAFallbackForEarlierVersions(t *testing.T) {
+	move := response.Move{Share: response.Share{Green: 1}, Before: shareOfBlue(10)}
+	stored := encodeMode(response.InExperiment{Move: move, Suspect: response.Shared})
+	if stored.Purpose != purposeFallback || stored.Share != move.Share || stored.Before != move.Before {
+		t.Errorf("got %+v, want a fallback with the shares of %+v", stored, move)
+	}
+}
