@@ -54,7 +54,7 @@ func (c Culprit) Explains(since time.Time) bool {
 
 // Covers reports whether failures between two times have begun with the new code of the release, and have ended with it.
 func (c Culprit) Covers(since, until time.Time) bool {
-	return c.Explains(since) && since.After(c.Since.Add(-maxCalm)) && until.Before(c.At.Add(maxAftermath+maxRecovery))
+	return c.Explains(since) && since.After(c.Since) && until.Before(c.At.Add(maxAftermath+maxRecovery))
 }
 
 // Message names the release.

@@ -25,7 +25,7 @@ func TestFailuresOfAnotherRelease(t *testing.T) {
 		"they end with its abort":     {0, 90, abort + 5, nil, true},
 		"some requests always fail":   {0.01, 90, abort + 5, nil, true},
 		"they outlast its abort":      {0, 90, abort + 90, nil, false},
-		"they precede its deployment": {0, begin + 70, abort + 5, nil, false},
+		"they precede its deployment": {0, begin + 20, abort + 5, nil, false},
 		"the own code fails too":      {0, 90, abort + 5, plainly, false},
 	} {
 		s := newScript(t, response.Ramp, shareOfBlue(50))
