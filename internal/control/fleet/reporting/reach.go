@@ -95,7 +95,9 @@ func (s Scope) HasNeighbor(service string) bool {
 }
 
 // IsOnlyNeighbor reports whether the verdict needs the reports of a service that the release does not depend on.
-func (s Scope) IsOnlyNeighbor(service string) bool { return s.HasNeighbor(service) && !s.Includes(service) }
+func (s Scope) IsOnlyNeighbor(service string) bool {
+	return s.HasNeighbor(service) && !s.Includes(service)
+}
 
 // hasLargeNeighbor reports whether some processes of a neighbour are no witnesses.
 func (s Scope) hasLargeNeighbor() bool {
