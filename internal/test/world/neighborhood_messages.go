@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/control/release/record"
 	"github.com/bluegreen-go/bluegreen/internal/wait/pause"
 	"github.com/bluegreen-go/bluegreen/mq"
 )
@@ -90,14 +91,21 @@ func (p *process) handleMessage(m *payload) bool {
 	return !w.otherTeam.fails(p) && !w.random.happens(w.Errors)
 }
 
-// countBlockedMessages counts each request as harmed whose ordered message waits behind a poison message.
+// countBlockedMessages counts each request as harmed whose ordered message waits behind a poison message. No
+// rollback frees such a queue, so the count ends with the beginning of an abort.
 func (w *world) countBlockedMessages() {
+	until := time.Now()
+	withLock(&w.schedule.mu, func() {
+		if at, isAborted := w.schedule.moments[string(record.Aborting)]; isAborted {
+			until = w.appliedAt.Add(at)
+		}
+	})
 	w.feed.mu.Lock()
 	defer w.feed.mu.Unlock()
 	for _, q := range w.feed.queues {
 		isBlocked := false
 		for _, m := range q.waiting {
-			if isBlocked = isBlocked || m.payload.isPoison; isBlocked && m.payload.request != nil {
+			if isBlocked = isBlocked || m.payload.isPoison; isBlocked && m.payload.request != nil && m.sentAt.Before(until) {
 				w.judge.onHarmOfNeighbor(m.payload.request)
 			}
 		}

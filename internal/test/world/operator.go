@@ -111,7 +111,7 @@ func needsPerson(s record.Status) bool {
 
 // awaitsPerson reports whether a release has stopped. A runner that rolls back by itself passes the status aborted.
 func (w *world) awaitsPerson(rec *record.Record) bool {
-	isPassing := rec.State.Status == record.Aborted && w.Train > 0 && time.Since(rec.Since) < reactionTime
+	isPassing := rec.State.Status == record.Aborted && (w.Train > 0 || w.hasNeighborhood()) && time.Since(rec.Since) < reactionTime
 	return needsPerson(rec.State.Status) && !isPassing
 }
 
