@@ -3,7 +3,6 @@ package stories
 import (
 	"flag"
 	"fmt"
-	"math/rand/v2"
 	"strings"
 	"testing"
 	"time"
@@ -55,71 +54,6 @@ func timeWithNewCode(r world.Result) time.Duration {
 	return (end - r.Moments["serve-v2"]).Round(time.Second)
 }
 
-// goodNeighborhood is a good release of order. draw returns its settings and events.
-type goodNeighborhood struct {
-	name    string
-	layouts []string
-	draw    func(r *rand.Rand) string
-	// stride is the distance between the seeds of the row. It is above 1 if a release takes long to simulate.
-	stride uint64
-}
-
-var (
-	allLayouts   = []string{"inside", "loose", "apart"}
-	aloneLayouts = []string{"loose", "apart"}
-	teamLayouts  = []string{"apart"}
-)
-
-func always(story string) func(*rand.Rand) string { return func(*rand.Rand) string { return story } }
-
-// inRamp returns a moment in the first minutes of the new code.
-func inRamp(r *rand.Rand) string { return fmt.Sprint("share-blue+", between(r, 0, 150)) }
-
-// otherRelease begins so that the other team's new code has a share during the ramp of order.
-func otherRelease(r *rand.Rand, service string) string {
-	return fmt.Sprintf("team-release:%s@start+%v", service, between(r, 2, 40))
-}
-
-var goodNeighborhoods = []goodNeighborhood{
-	{"flaky neighbours", allLayouts, func(r *rand.Rand) string { return "errors=" + pick(r, "2", "5", "10", "20") }, 1},
-	{"a neighbour restarts", aloneLayouts, func(r *rand.Rand) string {
-		return fmt.Sprintf("%[1]s:%[2]s-blue/%[3]v@%[4]s %[1]s:%[2]s-green/%[3]v@%[5]s",
-			pick(r, "kill", "stop"), pick(r, "stock", "stock", "mail", "books", "front"), between(r, 1, 20), inRamp(r), inRamp(r))
-	}, 1},
-	{"its good release", teamLayouts, func(r *rand.Rand) string { return otherRelease(r, pick(r, "stock", "stock", "mail", "front")) }, 1},
-	{"its bad release", teamLayouts, func(r *rand.Rand) string {
-		service := pick(r, "stock", "stock", "stock", "mail", "front")
-		return fmt.Sprintf("%s team-bug:%s@%s", otherRelease(r, service), service, pick(r, "start", inRamp(r), inRamp(r)))
-	}, 1},
-	{"a backlog", allLayouts, func(r *rand.Rand) string {
-		return fmt.Sprintf("errors=2 burst/%v@%s", between(r, 60, 180), pick(r, "start", "deploy-blue", inRamp(r)))
-	}, 1},
-	{"thirty flaky neighbours", []string{"loose"}, always("callees=30 errors=10"), 5},
-	{"a new optional call", allLayouts, always("change=optional"), 1},
-	{"an optional call that others make", allLayouts, always("change=joins"), 1},
-	{"a retry", allLayouts, always("change=retry errors=15"), 1},
-	{"a retry that does not help", allLayouts, always("change=retry hard=30"), 1},
-	{"a cache", allLayouts, always("change=cache errors=5"), 1},
-	{"a cache for easy requests", allLayouts, always("change=cache hard=10"), 1},
-	{"a gray rule", allLayouts, func(r *rand.Rand) string {
-		return "hard=10 rule=" + pick(r, "blue:hard hard-for=mail", "green:hard hard-for=mail", "blue:30")
-	}, 1},
-	{"a database comes and goes", allLayouts, func(r *rand.Rand) (story string) {
-		percent, at := pick(r, 30, 60, 100), between(r, 0, 60)
-		for range 4 {
-			lasts := between(r, 10, 40)
-			story += fmt.Sprintf(" database:%d/%v@share-blue+%v", percent, lasts, at)
-			at += lasts + between(r, 10, 60)
-		}
-		return story
-	}, 1},
-}
-
-func (g goodNeighborhood) parse(t *testing.T, seed uint64) world.Story {
-	layout, _ := take(seed, g.layouts...)
-	return parse(t, neighborhood+"rate=6 errors=0.1 neighbors="+layout+" "+g.draw(rand.New(rand.NewPCG(seed, 7))))
-}
-
 // runNeighborhood runs one release of a row, and prints its result in one line.
 func runNeighborhood(t *testing.T, s world.Story, seed uint64) world.Result {
 	r := tellInSeries(t, world.Run, s, seed)
@@ -149,7 +83,7 @@ func (c harmfulChange) measure(t *testing.T) {
 		large.add(r, timeWithNewCode(r))
 		c.check(t, r, seed)
 
-		layout, _ := take(seed, aloneLayouts...)
+		layout, _ := take(seed, "loose", "apart")
 		r = runNeighborhood(t, c.parse(t, layout), seed)
 		small.add(r, timeWithNewCode(r))
 		c.check(t, r, seed)
@@ -163,14 +97,18 @@ func (c harmfulChange) measure(t *testing.T) {
 
 func measureGoodNeighborhoods(t *testing.T) {
 	var all figures
-	for _, g := range goodNeighborhoods {
-		t.Run(g.name, func(t *testing.T) {
+	for _, g := range world.GoodNeighborhoods {
+		t.Run(g.Name, func(t *testing.T) {
 			var row figures
 			for seed := *seedFlag; seed < *seedFlag+*neighborsFlag; seed++ {
-				if (seed-1)%g.stride != 0 {
+				if (seed-1)%g.Stride != 0 {
 					continue
 				}
-				r := runNeighborhood(t, g.parse(t, seed), seed)
+				s, err := g.Draw(seed)
+				if err != nil {
+					t.Fatal(err)
+				}
+				r := runNeighborhood(t, s, seed)
 				row.add(r, timeUntilEnd(r))
 				all.add(r, timeUntilEnd(r))
 			}
