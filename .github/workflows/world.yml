@@ -59,6 +59,19 @@ jobs:
       - uses: actions/setup-go@v6.0.0
         with: {go-version: "1.27", check-latest: true}
       - run: make stories RUN='${{ matrix.tests }}' ARGS='-test.v -trains ${{ matrix.trains }}'
+  # The figures of neighbours in docs/performance.md. 23 seeds are about 300 good releases.
+  neighbors:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 120
+    steps:
+      - uses: actions/checkout@v5.0.0
+        with: {persist-credentials: false}
+      - uses: actions/setup-go@v6.0.0
+        with: {go-version: "1.27", check-latest: true}
+      - run: make stories RUN=TestNeighborAims ARGS='-test.v -neighbors 23'
+      - if: failure()
+        uses: actions/upload-artifact@v4.6.2
+        with: {name: neighbor-journals, path: bin/journals}
   # With 300 releases, a row without an abort shows a rate below 1 % with 95 % confidence.
   # A row of good code fails if more than 1 % of its releases are aborted.
   false-aborts:

@@ -3,6 +3,7 @@ package stories
 import (
 	"flag"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -20,16 +21,22 @@ const neighborhood = "processes=1 ramp=default unattended=true "
 // harmfulChange is new code of order. Its victim is the neighbour that an abort must name too; "": none.
 type harmfulChange struct{ name, story, victim string }
 
+var (
+	hidesBrokenCallee   = harmfulChange{"hides", "bad:order-hides@start", "stock"}
+	poisonsSharedGroup  = harmfulChange{"poisons a shared group", "bad:order-poisons@start", "mail"}
+	poisonsOrderedGroup = harmfulChange{"poisons an ordered group", "bad:order-jams@start", "books"}
+)
+
 var harmfulChanges = []harmfulChange{
 	{"fails", "bad:order-flaky@start", ""},
 	{"slow", "bad:order-slow@start", ""},
 	{"breaks", "bad:order-breaks@start", ""}, // order fails too, so the gate may find that first
-	{"hides", "bad:order-hides@start", "stock"},
+	hidesBrokenCallee,
 	{"overloads", "capacity=30 bad:order-floods@start", ""},
 	{"crashes sometimes", "processes=2 bad:order-trips@start", ""},
 	{"crashes always", "processes=2 bad:order-kills@start", ""},
-	{"poisons a shared group", "bad:order-poisons@start", "mail"},
-	{"poisons an ordered group", "bad:order-jams@start", "books"},
+	poisonsSharedGroup,
+	poisonsOrderedGroup,
 }
 
 func (c harmfulChange) parse(t *testing.T, layout string) world.Story {
@@ -37,11 +44,17 @@ func (c harmfulChange) parse(t *testing.T, layout string) world.Story {
 }
 
 // check fails the test unless the gate has aborted the release, and has named the changed service and its victim.
-func (c harmfulChange) check(t *testing.T, r world.Result, seed uint64) {
+func (c harmfulChange) check(t *testing.T, r world.Result, layout string, seed uint64) {
 	t.Helper()
+	var names []string
+	if isMember := c.victim == "stock" && layout == "inside"; isMember { // it is no neighbour, and its own count decides
+		names = []string{c.victim}
+	} else if c.victim != "" {
+		names = []string{c.victim, "of order"}
+	}
 	got := endOf(r)
-	if got.Status != record.Aborted || c.victim != "" && !(strings.Contains(got.Why, "order") && strings.Contains(got.Why, c.victim)) {
-		t.Errorf("got %s: %s; want an abort that names order and %q\n\t%s", got.StatusText(), got.Why, c.victim, replayCommandForSeed(t, seed))
+	if got.Status != record.Aborted || slices.ContainsFunc(names, func(name string) bool { return !strings.Contains(got.Why, name) }) {
+		t.Errorf("got %s: %s; want an abort that names %q\n\t%s", got.StatusText(), got.Why, names, replayCommandForSeed(t, seed))
 	}
 }
 
@@ -81,12 +94,12 @@ func (c harmfulChange) measure(t *testing.T) {
 	for seed := *seedFlag; seed < *seedFlag+*neighborsFlag; seed++ {
 		r := runNeighborhood(t, c.parse(t, "inside"), seed)
 		large.add(r, timeWithNewCode(r))
-		c.check(t, r, seed)
+		c.check(t, r, "inside", seed)
 
 		layout, _ := take(seed, "loose", "apart")
 		r = runNeighborhood(t, c.parse(t, layout), seed)
 		small.add(r, timeWithNewCode(r))
-		c.check(t, r, seed)
+		c.check(t, r, layout, seed)
 	}
 	fmt.Printf("%s: large channel %v, %d bad requests in %v; small channel %v, %d bad requests in %v\n",
 		t.Name(), large.ends, median(large.harms), median(large.times), small.ends, median(small.harms), median(small.times))
