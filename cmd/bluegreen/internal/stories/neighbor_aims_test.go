@@ -23,6 +23,7 @@ type harmfulChange struct{ name, story, victim string }
 
 var (
 	hidesBrokenCallee   = harmfulChange{"hides", "bad:order-hides@start", "stock"}
+	crashesCallee       = harmfulChange{"crashes always", "processes=2 bad:order-kills@start", ""}
 	poisonsSharedGroup  = harmfulChange{"poisons a shared group", "bad:order-poisons@start", "mail"}
 	poisonsOrderedGroup = harmfulChange{"poisons an ordered group", "bad:order-jams@start", "books"}
 )
@@ -34,7 +35,7 @@ var harmfulChanges = []harmfulChange{
 	hidesBrokenCallee,
 	{"overloads", "capacity=30 bad:order-floods@start", ""},
 	{"crashes sometimes", "processes=2 bad:order-trips@start", ""},
-	{"crashes always", "processes=2 bad:order-kills@start", ""},
+	crashesCallee,
 	poisonsSharedGroup,
 	poisonsOrderedGroup,
 }

@@ -15,6 +15,7 @@ func TestBadChangesWithNeighbors(t *testing.T) {
 		maxHarmed int
 	}{
 		{hidesBrokenCallee, "loose", 60},
+		{crashesCallee, "loose", 500}, // the runner tests the new code twice
 		{poisonsSharedGroup, "inside", 60},
 		{poisonsOrderedGroup, "apart", 300}, // also the messages of the old code wait
 	} {
@@ -61,17 +62,8 @@ func TestReleaseNamesTheBadReleaseOfItsNeighbor(t *testing.T) {
 	if !r.OtherRecord.HasOwnRollback() {
 		t.Errorf("got %s for the release of stock, want that its gate has rolled it back", r.OtherRecord.State.StatusText())
 	}
-	if !namesOtherRelease(r.Record) {
-		t.Error("the history of the release does not name the release of stock")
+	const want = "because of release stock-v2 of channel team-stock"
+	if got := r.Record.Log[len(r.Record.Log)-1].String(); !strings.Contains(got, want) {
+		t.Errorf("got %q at the end of the history, want failures %s", got, want)
 	}
-}
-
-// namesOtherRelease reports whether the history of a release names the channel of another team.
-func namesOtherRelease(rec record.Record) bool {
-	for _, c := range rec.Log {
-		if strings.Contains(c.Why.String()+c.Health.String(), "team-") {
-			return true
-		}
-	}
-	return false
 }
