@@ -94,6 +94,38 @@ func TestFailuresOfANeighborConvictTheNewCode(t *testing.T) {
 	}
 }
 
+// A process counts a failed request once, but each attempt may reach another process. Another seed has the same effect.
+func TestRetriesOfCallsThatAlwaysFailConvictNoCode(t *testing.T) {
+	for seed := range uint64(10) {
+		n := newNeighborhood(seed, "stock")
+		h, _ := n.ramp(t, func(n *neighborhood, color sdk.Color, seed uint32) {
+			if isHard := n.Rand.IntN(12) == 0; !isHard {
+				n.call("Reserve", color, seed, 0)
+				return
+			}
+			for attempt := range (sdk.PerColor[uint32]{Blue: 5, Green: 1}).Of(color) {
+				n.call("Reserve", color, seed+attempt, 1)
+			}
+		})
+		if len(h.Findings) > 0 {
+			t.Errorf("seed %d: got %q, want no finding", seed, h)
+		}
+	}
+}
+
+func TestMoreCallsExcuseNoNewFailures(t *testing.T) {
+	for seed := range uint64(10) {
+		h, _ := newNeighborhood(seed, "stock").ramp(t, func(n *neighborhood, color sdk.Color, seed uint32) {
+			for range (sdk.PerColor[int]{Blue: 3, Green: 1}).Of(color) {
+				failsOnBlue("Reserve", 0.3, 0.01)(n, color, seed)
+			}
+		})
+		if h.State != Worse {
+			t.Errorf("seed %d: got %q, want a conviction", seed, h)
+		}
+	}
+}
+
 func TestOtherDifferencesOfANeighborHoldNoStep(t *testing.T) {
 	for name, tt := range map[string]struct {
 		references string

@@ -30,7 +30,7 @@ func RunForNeighbors(in Input, own *aggregate.Fleet, ownResult *Result) Result {
 		}
 		services = append(services, t)
 	}
-	r, budget, newPerOld := Result{Series: map[string][]*Series{}}, BudgetOf(in.Settings), newPerOldRequest(own)
+	r, budget := Result{Series: map[string][]*Series{}}, BudgetOf(in.Settings)
 	for _, t := range services {
 		threshold := budget.TallyThreshold(tallyTests)
 		signals := slices.Concat(t.testSeries(budget.SequentialThreshold(sequentialTests)), t.testTotals(threshold))
@@ -40,7 +40,7 @@ func RunForNeighbors(in Input, own *aggregate.Fleet, ownResult *Result) Result {
 			}
 		}
 		for _, s := range append(signals, t.findBlockedQueues(threshold)...) {
-			if !t.failsPlainlyMore(&s, newPerOld) {
+			if !t.failsPlainlyMore(&s, own) {
 				s.Harm = Change
 			}
 			if !s.IsAgainstPast {
@@ -90,15 +90,46 @@ func (t *serviceTests) findBlockedQueues(threshold float64) (found []Signal) {
 	return found
 }
 
-// newPerOldRequest returns the ratio of the colours' requests in the busiest service of a channel.
-func newPerOldRequest(f *aggregate.Fleet) float64 {
-	var is, was int64
+// busiestService returns the service of a channel whose old code has had the most calls.
+func busiestService(f *aggregate.Fleet) *aggregate.Service {
+	busiest, most := &aggregate.Service{}, int64(0)
 	for _, s := range f.Services {
-		if n, o := s.AllCalls.Failures(); s.IsInChannel && o.Total > was {
-			is, was = n.Total, o.Total
+		if _, was := s.AllCalls.Failures(); s.IsInChannel && was.Total > most {
+			busiest, most = s, was.Total
 		}
 	}
-	return float64(is) / float64(max(1, was))
+	return busiest
+}
+
+// relativeCalls returns the new code's calls of an operation and the failed ones among them, for each call that the old
+// code would make. Both are 1 if that is unknown. own is the fleet of the channel.
+func (t *serviceTests) relativeCalls(operation string, own *aggregate.Fleet) (all, failed float64) {
+	i := slices.IndexFunc(t.Operations, func(o *aggregate.Operation) bool { return o.Kind == outcome.Call && o.Operation == operation })
+	sender := busiestService(own)
+	if i < 0 || sender.AllCalls == nil {
+		return 1, 1
+	}
+	from, until := own.FirstSlotOf(sender), min(own.FirstIncompleteSlot, t.Fleet.FirstIncompleteSlot)
+	is, was := sumBetween(t.Fleet.SumByPeriod(t.Operations[i].Key), from, until)
+	newRequests, oldRequests := sumBetween(own.SumByPeriod(sender.KeysOf(outcome.Call, outcome.Entry)...), from, until)
+	if min(is.Total, was.Total, newRequests.Total, oldRequests.Total) == 0 {
+		// Totals are less exact, because they end with the last report of each process.
+		is, was = t.Operations[i].Failures()
+		newRequests, oldRequests = sender.AllCalls.Failures()
+	}
+	expected := max(1, float64(was.Total)*float64(newRequests.Total)/float64(max(1, oldRequests.Total)))
+	return float64(is.Total) / expected, float64(is.Bad) / expected
+}
+
+// sumBetween returns the requests of the new and the old code in the periods between two slots.
+func sumBetween(periods []aggregate.Period, from, until outcome.Slot) (is, was stats.Counts) {
+	for _, p := range periods {
+		if from <= p.From && p.To <= until {
+			is = is.Plus(stats.Counts{Bad: p.New.Failed, Total: p.New.Ended})
+			was = was.Plus(stats.Counts{Bad: p.Old.Failed, Total: p.Old.Ended})
+		}
+	}
+	return is, was
 }
 
 // selectsUsers reports whether the colours of a channel may get different kinds of users.
@@ -115,16 +146,24 @@ func (t *serviceTests) hasMoreFailuresInAll(operation string, threshold float64)
 	})
 }
 
+// maxRetries is how often good code may repeat a call that keeps failing.
+const maxRetries = 9
+
 // failsPlainlyMore reports whether a signal has [plainRate] more failures. The calls that the new code saves count as
-// successes: behind a new cache, only the hard calls remain.
-func (t *serviceTests) failsPlainlyMore(s *Signal, newPerOld float64) bool {
+// successes: behind a new cache, only the hard calls remain. Additional calls count as retries, as far as the old
+// code's failures explain them.
+func (t *serviceTests) failsPlainlyMore(s *Signal, own *aggregate.Fleet) bool {
 	if s.Subject() != subjectFailures {
 		return false
 	}
-	remaining := 1.0
-	if i := slices.IndexFunc(t.Operations, func(o *aggregate.Operation) bool { return o.Kind == outcome.Call && o.Operation == s.Operation }); i >= 0 {
-		is, was := t.Operations[i].Failures()
-		remaining = min(1, float64(is.Total)/max(1, newPerOld*float64(was.Total)))
+	calls, failed := t.relativeCalls(s.Operation, own)
+	rate := s.New.Rate()
+	if calls <= 1 {
+		rate *= calls
+	} else if failed > 0 {
+		// At least one of the attempts of a request is no retry.
+		retryPart := min(min(calls-1, maxRetries*s.Old.Rate())/failed, maxRetries/(maxRetries+1.0))
+		rate = rate * (1 - retryPart) / (1 - rate*retryPart)
 	}
-	return remaining*s.New.Rate() >= s.Old.Rate()+plainRate
+	return rate >= s.Old.Rate()+plainRate
 }
