@@ -29,7 +29,8 @@ const (
 
 // handleInNeighborhood is the code of a service after its own work has succeeded. It returns an HTTP status.
 func (p *process) handleInNeighborhood(ctx context.Context, c *call) int {
-	w, isSuccess := p.world, true
+	w := p.world
+	var isSuccess bool
 	switch service := p.host.service; {
 	case w.otherTeam.fails(p):
 		isSuccess = false
