@@ -161,8 +161,8 @@ func TestRetriesKeepTheirColorAndAreCounted(t *testing.T) {
 			t.Fatalf("got %v, want %v", err, want)
 		}
 	}
-	// The two failed attempts of the first request count once.
-	if got, want := sdktest.Outcomes(t, gateway.Client(), channel), "attempt stock green 2/4, entry green 1/3"; got != want {
+	// The two failed attempts of the first request count once, and the third one saves them.
+	if got, want := sdktest.Outcomes(t, gateway.Client(), channel), "attempt stock green 2/4, entry green 1/3, saved stock green 1/1"; got != want {
 		t.Errorf("the caller counted %q, want %q", got, want)
 	}
 	if got, want := sdktest.Outcomes(t, green.Client(), channel), "call "+unaryMethod+" green 2/4"; got != want {

@@ -109,6 +109,11 @@ func Sum(ch *sdk.Channel, table counts.Table, now time.Time) Counts {
 			c.addOperations(ch, p)
 		}
 	}
+	for subject, s := range c.series {
+		if subject.Of == requests && s.has(outcome.Saved) { // a later report of a caller may excuse the newest failures
+			s.dropSlotsFrom(c.completeUntil)
+		}
+	}
 	return c
 }
 
@@ -186,7 +191,9 @@ func subjectsOf(ch *sdk.Channel, id *sdk.Identity, k outcome.Key) (all []Subject
 		}
 	}
 	if own.Of != "" && ch.Has(own.Service) {
-		all = append(all, own)
+		if all = append(all, own); k.Kind == outcome.Saved { // the called service may have counted the failure too
+			all = append(all, Subject{own.Service, requests})
+		}
 	}
 	return all
 }

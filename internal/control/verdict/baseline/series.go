@@ -73,6 +73,13 @@ func (s *series) add(kind outcome.Kind, color sdk.Color, in *outcome.Interval) {
 	slots.add(in.From, in.Counts)
 }
 
+// dropSlotsFrom removes a slot and all later ones. It must precede all calls of bySlot.
+func (s *series) dropSlotsFrom(first outcome.Slot) {
+	for _, slots := range s.columns {
+		maps.DeleteFunc(slots, func(slot outcome.Slot, _ outcome.Counts) bool { return slot >= first })
+	}
+}
+
 // of returns the counts of one kind. s may be nil.
 func (s *series) of(kind outcome.Kind, color sdk.Color) slotCounts {
 	if s == nil {
