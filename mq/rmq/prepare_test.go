@@ -33,7 +33,8 @@ func TestConcurrentPrepare(t *testing.T) {
 			}
 			var once sync.Once
 			s.Control(rocketmq.CommitOffset, func(rocketmq.Request) rocketmq.Verdict {
-				once.Do(func() { p.send(t, "a:b:17", numberedBodies("after", 40)...) })
+				// The request waits meanwhile and has a deadline, so each queue gets only one message.
+				once.Do(func() { p.send(t, "a:b:17", numberedBodies("after", 4)...) })
 				return rocketmq.Verdict{}
 			})
 			if err := step(a, t.Context(), stockOrders); err != nil {
